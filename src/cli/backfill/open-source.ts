@@ -5,12 +5,14 @@ import { mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { isInfluxdb2 } from '../../client/http-client.js'
+import { quoteForShell } from '../../engine/client.js'
 import { makeDirectorySync } from '../../engine/index.js'
 import type { BackfillPlan, FileChoices } from '../../operations/backfill/backfill-plan.js'
 import type { FileSource } from '../../operations/backfill/files/file-source.js'
 import type { RunningVersion2 } from '../../operations/backfill/files/running-version2.js'
 import { ServerSource } from '../../operations/backfill/server-source.js'
 import type { StateDirectory } from '../../operations/backfill/state-directory.js'
+import { findRivalBolt } from '../../operations/influx-files/recognise-influx-files.js'
 import type { ProgressSink } from '../../operations/progress.js'
 import { OperationError } from '../failure/operation-error.js'
 import { requireFlag } from '../flags/require-flag.js'
@@ -52,6 +54,7 @@ export async function withBackfillSource<T>(
   run: (source: Source) => Promise<T>,
 ): Promise<T> {
   const name = requireFlag(flags.source ?? call.saved?.url, '--source URL|DIR')
+  if (flags.source && !flags['source-meta'] && !flags['source-backup']) refuseBothVersions(flags.source)
   if (isSourcePath(name)) return await withFiles(choicesOf(resolve(name), flags, call.saved), flags, call, run)
   return await withSource(name, flags, async (client) => {
     const refuse = (given: string | undefined, needed: string): void => {
@@ -71,6 +74,17 @@ export async function withBackfillSource<T>(
       'a directory as --source, or an InfluxDB 2.x',
     )
     return await run(new ServerSource(client))
+  })
+}
+
+/** `influxd upgrade` leaves the files of 1.x, so they do not tell which version has run last. */
+function refuseBothVersions(source: string): void {
+  const bolt = isSourcePath(source) ? findRivalBolt(source) : undefined
+  if (bolt === undefined) return
+  const [engine, meta, data] = [join(dirname(bolt), 'engine'), bolt, join(source, 'data')].map(quoteForShell)
+  throw new OperationError(`${source} has the files of InfluxDB 1.x and of 2.x`, {
+    exit: 'usage',
+    hint: `for 2.x, use --source ${engine} --source-meta ${meta}; for 1.x, use --source ${data}`,
   })
 }
 

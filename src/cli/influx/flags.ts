@@ -50,7 +50,7 @@ export const PRINT = {
   'hide-headers': toggle(undefined, 'INFLUX_HIDE_HEADERS'),
 }
 
-/** The server has one organization, so these choose nothing. */
+/** The server has one organization, so these choose nothing. See `checkOrganization`. */
 export const ORG = { org: text('o', 'INFLUX_ORG'), 'org-id': text(undefined, 'INFLUX_ORG_ID') }
 
 export const USUAL = { ...SERVER, ...PRINT }

@@ -9,24 +9,31 @@ type Fields = Readonly<Record<string, unknown>>
 export interface Resource {
   readonly kind: string
   readonly name: string
-  /** Absent for a kind that the server lacks. */
+  readonly templateMetaName: string
+  readonly envReferences: readonly Fields[]
+  /** Both are absent for a kind that the server lacks. */
   readonly request?: { readonly path: string; readonly body: Fields }
+  readonly settings?: Settings
+}
+
+/** What `apply` prints of a resource. */
+export interface Settings extends Partial<Record<'description' | 'cron' | 'every' | 'offset' | 'query', string>> {
+  readonly retentionRules?: readonly { readonly everySeconds: number }[]
 }
 
 /** The values of `--env-ref` and `--filter`. */
 type Choices = Readonly<Record<'env-ref' | 'filter', readonly string[]>>
 
 /** In the order in which they are applied. */
-const REQUESTS = new Map<string, (name: string, spec: Fields) => Resource['request']>([
-  ['Bucket', (name, spec) => ({ path: 'buckets', body: bucketOf(name, spec) })],
-  ['Telegraf', (name, { description, config }) => ({ path: 'telegrafs', body: { name, description, config } })],
-  ['Task', (name, spec) => ({ path: 'tasks', body: taskOf(name, spec) })],
-  ...['Dashboard', 'Variable', 'Label'].map((kind) => [kind, () => undefined] as const),
+const REQUESTS = new Map<string, (name: string, spec: Fields) => object>([
+  ['Bucket', bucketOf],
+  ['Telegraf', telegrafOf],
+  ['Task', taskOf],
+  ...['Dashboard', 'Variable', 'Label'].map((kind) => [kind, () => ({})] as const),
 ])
 const ALERTS = ['Check', 'NotificationEndpoint', 'NotificationRule']
 
 export function planTemplate(objects: readonly unknown[], choices: Choices): Resource[] {
-  if (objects.length === 0) throw failure('the template is empty', 'name one with --file or --template-url')
   if (!choices['env-ref'].every((pair) => pair.includes('='))) throw failure('--env-ref must be KEY=VALUE')
   if (!choices.filter.every((filter) => /^(kind=\w+|resource=\w+:.+)$/.test(filter)))
     throw failure('--filter must be kind=KIND or resource=KIND:NAME')
@@ -44,7 +51,8 @@ export function planTemplate(objects: readonly unknown[], choices: Choices): Res
     const requestOf = REQUESTS.get(kind)
     if (requestOf === undefined || key === '')
       throw failure(`each object of a template needs metadata.name, and a kind of ${[...REQUESTS.keys()].join(', ')}`)
-    return { kind, name, request: requestOf(name, Object(spec)) } as Resource
+    const envReferences = [referenceIn(metadata, 'metadata', key), referenceIn(spec, 'spec', name)].flat()
+    return { kind, name, templateMetaName: key, envReferences, ...requestOf(name, Object(spec)) }
   })
   const buckets = resources.filter(({ kind }) => kind === 'Bucket').map(({ name }) => name)
   if (new Set(buckets).size < buckets.length) throw failure('two buckets of the template have the same name')
@@ -63,12 +71,23 @@ function resolve(name: unknown, choices: Choices): string {
   return given?.slice(`${key}=`.length) || String(fallback ?? `env-${key}`)
 }
 
-function bucketOf(name: string, { description = '', retentionRules, schemaType }: Fields): Fields {
-  return { name, description, schemaType, retentionRules: [Object(retentionRules)[0] ?? { everySeconds: 0 }] }
+function referenceIn(part: unknown, path: string, value: string): Fields[] {
+  const { key, default: defaultValue } = Object(part).name?.envRef ?? {}
+  return key === undefined ? [] : [{ resourceField: `${path}.name`, envRefKey: key, value, defaultValue }]
+}
+
+function bucketOf(name: string, { description = '', retentionRules, schemaType }: Fields) {
+  const settings = { description, retentionRules: [Object(retentionRules)[0] ?? { everySeconds: 0 }] }
+  return { request: { path: 'buckets', body: { name, schemaType, ...settings } }, settings }
+}
+
+function telegrafOf(name: string, { description, config }: Fields) {
+  if (!config) throw failure(`the Telegraf configuration ${quote(name)} has no config`)
+  return { request: { path: 'telegrafs', body: { name, description, config } }, settings: { description } }
 }
 
 /** A template has the schedule beside the script. The API takes it as an option, which must follow the imports. */
-function taskOf(name: string, { description, status, query, cron, every, offset, params, task }: Fields): Fields {
+function taskOf(name: string, { description, status, query, cron, every, offset, params, task }: Fields) {
   if (params || task)
     throw failure(
       `the task ${quote(name)} has parameters, which are not supported`,
@@ -76,13 +95,15 @@ function taskOf(name: string, { description, status, query, cron, every, offset,
     )
   const durationOf = (key: string, value: unknown) =>
     printSeconds(parseSeconds(`${key} of the task ${quote(name)}`, String(value ?? '')), '')
+  const durations = { every: durationOf('every', every), offset: durationOf('offset', offset) }
   const options = Object.entries({
     name: quoteFluxString(name),
     cron: cron && quoteFluxString(String(cron)),
-    every: durationOf('every', every),
-    offset: durationOf('offset', offset),
+    ...durations,
   }).flatMap(([key, value]) => (value ? `${key}: ${value}` : []))
   const imports = /^(?:\s*(?:\/\/.*\n|import\s+(?:\w+\s+)?"[^"]*"))*/
   const flux = String(query ?? '').replace(imports, (head) => `${head}\noption task = { ${options.join(', ')} }\n`)
-  return { description, status: status && String(status).toLowerCase(), flux: flux.trim() }
+  const state = { description: description ?? '', status: String(status || 'active').toLowerCase() }
+  const settings = { ...state, cron: cron ?? '', ...durations, query }
+  return { request: { path: 'tasks', body: { ...state, flux: flux.trim() } }, settings }
 }

@@ -23,9 +23,13 @@ export function print<T extends object>(
   shown: T | readonly T[],
   json: unknown = shown,
 ): Promise<void> {
-  if (flags.json) return printText(`${escapeControls(JSON.stringify(json, null, '\t'))}\n`)
+  if (flags.json) return printJson(json)
   const rows = ([shown].flat() as T[]).map((item) => Object.values(columns).map((cell) => toCell(cell(item))))
   return printText(alignWithTabs(flags['hide-headers'] ? rows : [Object.keys(columns), ...rows]))
+}
+
+export function printJson(document: unknown): Promise<void> {
+  return printText(`${escapeControls(JSON.stringify(document, null, '\t'))}\n`)
 }
 
 /** A copy of a document without the keys, at any depth, that the original does not print. */
@@ -38,7 +42,7 @@ export function deleted<T>(columns: Columns<T>): Columns<T> {
 }
 
 /** A tab or a line break in a name must not make another cell or row. */
-function toCell(value: string | boolean = ''): string {
+export function toCell(value: string | boolean = ''): string {
   return String(value).replace(/[\t\n\r]/g, (character) => JSON.stringify(character).slice(1, -1))
 }
 

@@ -8,9 +8,11 @@ import { pipeline } from 'node:stream/promises'
 import { encodeLines } from '../../client/codec/encode-line-protocol.js'
 import { encodeRaw } from '../../client/codec/raw-text.js'
 import { LineSplitter } from '../../client/codec/split-lines.js'
+import type { RefuseLine } from '../../operations/transfer/table/cell.js'
 import { readFilePieces } from '../read-input.js'
 import { talk } from '../talk/talk.js'
 import { download } from './download.js'
+import { keepBadRows } from './errors-file.js'
 import { failure } from './failure.js'
 
 export interface Input {
@@ -26,6 +28,8 @@ export interface Input {
   /** At the start of each input. */
   readonly skippedLineCount: number
   readonly skipsBadRows: boolean
+  /** It gets the bad rows of CSV, which are then skipped. '' = none. */
+  readonly errorsFile: string
   readonly isDebug: boolean
 }
 
@@ -103,16 +107,21 @@ async function* translateCsv(path: string, folder: string, input: Input): AsyncG
   const influxWrite = { now: new Date().toISOString() }
   const wishes = { influxWrite, ...wishesOf({ 'timestamp-unit': input.precision }, folder) }
   const [table] = await openTables([{ path, format: 'csv' }], wishes, null, signal)
-  const refuse = (text: string): void => {
-    if (!input.skipsBadRows) throw failure(text, '--skipRowOnError writes the other rows')
+  const errors = new Map<number, string>()
+  const refuse = (text: string, isKept = false): void => {
+    if (!input.skipsBadRows && !isKept) throw failure(text, '--skipRowOnError writes the other rows')
     talk.trouble(text)
+  }
+  const refuseLine: RefuseLine = (line, _, reason) => {
+    if (input.errorsFile) errors.set(line, reason)
+    refuse(`line ${line}: ${reason}`, errors.has(line))
   }
   try {
     if (table.measurements.includes(UNNAMED))
       throw failure('no measurement supplied', 'add --header "#constant measurement,NAME", or use hyperbyte import')
     for (const measurement of input.isDebug ? table.measurements : [])
       for (const { column, role } of table.describe(measurement)) talk.trouble(`${measurement}: ${column} is ${role}`)
-    for await (const batch of table.read(signal, (line, _, reason) => refuse(`line ${line}: ${reason}`))) {
+    for await (const batch of table.read(signal, refuseLine)) {
       for (const part of splitByType(batch)) {
         const { lines, unspelledCount } = encodeLines(part)
         if (unspelledCount > 0) refuse(`${unspelledCount} rows have a name that line protocol cannot represent`)
@@ -122,6 +131,7 @@ async function* translateCsv(path: string, folder: string, input: Input): AsyncG
     for (const text of [...table.remarks, ...table.warnings]) talk.trouble(`WARN: ${text}`)
   } finally {
     table.close()
+    if (errors.size > 0) await keepBadRows({ csv: path, path: input.errorsFile }, errors)
   }
 }
 

@@ -3,6 +3,7 @@
 import { describeFailure } from '../failure/describe-failure.js'
 import { isReaderGone } from '../failure/stdout-failure.js'
 import { talk } from '../talk/talk.js'
+import { checkOrganization } from './check-organization.js'
 import type { Command, Commands } from './command.js'
 import { COMMAND_FILES, LACKING, SYNONYMS } from './command-table.js'
 import { failure, hintOf, messageOf } from './failure.js'
@@ -57,6 +58,7 @@ async function dispatch(words: readonly string[], runCommand: RunCommand): Promi
   if (flags['org'] && flags['org-id']) throw failure('ambiguous org: use --org or --org-id, but not both')
   const server = 'host' in flags ? new Server(flags as Values<typeof SERVER>, runCommand) : undefined
   try {
+    if (server && flags['org'] && name.endsWith(' create')) await checkOrganization(server, String(flags['org']))
     await command.run({ flags, args, server: server! })
   } finally {
     await server?.close()

@@ -47,9 +47,13 @@ export class SavedConfigs {
     return ([...this.entries].find(([, { active }]) => active) ?? [...this.entries][0])?.[0]
   }
 
-  /** '' = the active one. */
-  chosen(name: string): SavedConfig | undefined {
-    return name === '' ? this.entries.get(this.activeName ?? '') : this.require(name)
+  /** '' = the active one. As in the original, another one stays active for later commands. */
+  choose(name: string): SavedConfig | undefined {
+    if (name !== '' && name !== this.activeName) {
+      this.activate(name)
+      this.save()
+    }
+    return this.entries.get(this.activeName ?? '')
   }
 
   require(name: string): SavedConfig {

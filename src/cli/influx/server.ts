@@ -34,7 +34,7 @@ export class Server {
   constructor(flags: Values<typeof SERVER>, runCommand: RunCommand) {
     // A command that names its host and token must work beside another user's file.
     const isComplete = flags.host !== '' && flags.token !== '' && flags['active-config'] === ''
-    const saved = isComplete ? undefined : new SavedConfigs(flags['configs-path'], true).chosen(flags['active-config'])
+    const saved = isComplete ? undefined : new SavedConfigs(flags['configs-path'], true).choose(flags['active-config'])
     this.host = flags.host || saved?.url || process.env['HYPERBYTE_HOST'] || HOST_DEFAULT
     // A new container may have lost the file, but `docker exec` has the variables of the setup.
     this.token = flags.token || (saved ? saved.token : process.env[`${INIT}ADMIN_TOKEN`]) || ''

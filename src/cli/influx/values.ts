@@ -4,6 +4,7 @@ import { secondsPer, type TimeUnit } from '../../engine/client.js'
 import { failure } from './failure.js'
 
 const PART = /(\d+(?:\.\d+)?)(ms|us|µs|ns|[wdhms])/g
+const RATE = /^(\d+\.?\d*|\.\d+)(B|kB|MB)\/?(0*[1-9]\d*)?(s|sec|m|min)$/
 const PASSWORD_LENGTH_MIN = 8
 
 /** A duration with Go's units, `d` and `w`. Returns undefined for ''. */
@@ -27,6 +28,15 @@ export function printSeconds(seconds: number | undefined, ofZero: string): strin
 export function parseCount(flag: string, text: string): number | undefined {
   if (!/^\d{0,9}$/.test(text)) throw failure(`--${flag} must be a whole number, at least 0`)
   return text === '' ? undefined : Number(text)
+}
+
+/** Parses `--rate-limit`, such as `5MB/s` or `17 kB / 5 min`. '' and a count of 0 mean no limit. */
+export function parseBytesPerSecond(text: string): number {
+  if (text.trim() === '') return Infinity
+  const [, count, unit, span, time] = RATE.exec(text.replaceAll(' ', '')) ?? []
+  if (count === undefined) throw failure('--rate-limit must be like 5MB/s or 300kB/5min')
+  const bytes = Number(count) * 1024 ** ['B', 'kB', 'MB'].indexOf(unit)
+  return bytes / (Number(span ?? 1) * (time.startsWith('m') ? 60 : 1)) || Infinity
 }
 
 /** `kind` is a word such as `bucket`. An ID that has passed is safe in a path. */

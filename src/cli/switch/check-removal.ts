@@ -9,6 +9,7 @@ import { quoteForShell } from '../../engine/client.js'
 import { formatTimeNs } from '../../operations/backup/set-id.js'
 import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
 import type { InfluxFiles } from '../../operations/influx-files/influx-files.js'
+import { sourceOfVersion1 } from '../../operations/influx-files/recognise-influx-files.js'
 import { readCatalog } from '../../operations/influx-files/version2/read-catalog.js'
 import { listUnsupported } from '../../operations/influx-files/version2/unsupported-parts.js'
 import { findUserChanges, metaChangedAtMs } from '../../operations/switch/find-source-changes.js'
@@ -17,6 +18,7 @@ import { isSwitched, readRecord, type SwitchRecord, saveRecord } from '../../ope
 import { liesIn } from '../backfill/open-source.js'
 import { OperationError } from '../failure/operation-error.js'
 import { keepCommand } from './expired-points.js'
+import { localUrlOf } from './local-url.js'
 import { lossesOf } from './losses.js'
 import { directoryTroubles } from './watch-switch.js'
 
@@ -93,19 +95,19 @@ async function listFindings(files: InfluxFiles, record: Awaited<ReturnType<typeo
 /** A command for each changed shard, so that other times and databases stay as they are. */
 async function planBackfills(
   files: InfluxFiles,
-  { place, shards }: SwitchRecord,
-  { values }: LoadedConfig,
+  { place, shards, url }: SwitchRecord,
+  { values, origins }: LoadedConfig,
 ): Promise<string[]> {
-  const { host, port } = values['http.bind-address']
-  const address = ['', '0.0.0.0', '::'].includes(host) ? 'localhost' : host.includes(':') ? `[${host}]` : host
+  // This check may run without the server's settings.
+  const to = (origins['http.bind-address'].kind === 'default' && url) || localUrlOf(values)
   const stateId = stateIdOf(files)
   const commands: string[] = []
   for await (const [name, { id, range }] of writtenShards(files, shards!, new AbortController().signal)) {
     const [database, rp] = name.split('/')
     const flags = {
       ...{ database, rp, start: range && formatTimeNs(range.startNs), end: range && formatTimeNs(range.endNs) },
-      ...{ source: place.path, 'source-wal': place.walPath, 'source-meta': place.metaPath },
-      to: `${values['http.https-enabled'] ? 'https' : 'http'}://${address}:${port}`,
+      ...{ source: sourceOfVersion1(place.path), 'source-wal': place.walPath, 'source-meta': place.metaPath },
+      to,
       ...{ 'on-type-conflict': 'keep', state: `backfill-${stateId}/${id}` },
     }
     const words = Object.entries(flags).flatMap(([flag, value]) => (value ? `--${flag} ${quoteForShell(value)}` : []))

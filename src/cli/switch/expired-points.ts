@@ -2,6 +2,7 @@
 
 import { quoteForShell } from '../../engine/client.js'
 import type { InfluxPlace } from '../../operations/influx-files/influx-files.js'
+import { sourceOfVersion1 } from '../../operations/influx-files/recognise-influx-files.js'
 
 const FLAG = '--keep-expired'
 
@@ -15,7 +16,7 @@ export function explainExpiry(warning: string, place: InfluxPlace): string {
 }
 
 export function keepCommand({ path, walPath, metaPath }: InfluxPlace): string {
-  const flags = Object.entries({ source: path, 'source-wal': walPath, 'source-meta': metaPath })
+  const flags = Object.entries({ source: sourceOfVersion1(path), 'source-wal': walPath, 'source-meta': metaPath })
   const words = flags.flatMap(([flag, value]) => (value ? `--${flag} ${quoteForShell(value)}` : []))
   return `\`hyperbyte backfill run ${words.join(' ')} --to URL ${FLAG}\``
 }

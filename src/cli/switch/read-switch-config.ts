@@ -12,7 +12,11 @@ import type { LoadedConfig } from '../../config/loaded-config.js'
 import { type ReadConfigOptions, readConfig } from '../../config/read-config.js'
 import { quoteForShell } from '../../engine/client.js'
 import { storesVersion2 } from '../../engine/index.js'
-import { BOLT_NAME, recogniseInfluxFiles } from '../../operations/influx-files/recognise-influx-files.js'
+import {
+  BOLT_NAME,
+  HOME_OF_VERSION_2,
+  recogniseInfluxFiles,
+} from '../../operations/influx-files/recognise-influx-files.js'
 import { isFirstStart, readRecord } from '../../operations/switch/switch-record.js'
 import { liesIn } from '../backfill/open-source.js'
 import { OperationError } from '../failure/operation-error.js'
@@ -22,8 +26,6 @@ const OF_VERSION_1 = /^INFLUXDB_/
 const OF_VERSION_2 = new RegExp(`^(INFLUXD_|${INIT})`)
 const CONFIG_PATH = 'INFLUXDB_CONFIG_PATH'
 const DATA_OF_VERSION_1 = 'INFLUXDB_DATA_DIR'
-/** Without flags, `influxd upgrade` writes to this folder of its user's home, which for a package is the directory of 1.x. */
-const HOME_OF_VERSION_2 = '.influxdbv2'
 
 /** Without `options.configFile`, the settings of 1.x include the file in `INFLUXDB_CONFIG_PATH`. */
 export async function readSwitchConfig(influxDir: string, options: ReadConfigOptions): Promise<LoadedConfig> {

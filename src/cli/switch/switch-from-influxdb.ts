@@ -41,10 +41,12 @@ import { STDERR_LOG } from '../open-target.js'
 import { ProgressReporter } from '../progress/progress-reporter.js'
 import { resumeCommand } from '../resume-command.js'
 import { runInterruptible } from '../run-interruptible.js'
+import { talk } from '../talk/talk.js'
 import { type Copied, copyAndVerify, rehearseCopy } from './copy-and-verify.js'
 import { findSource, type SwitchSource } from './find-source.js'
 import { planSetup, runSetup } from './first-setup.js'
 import { INIT } from './init-variables.js'
+import { localUrlOf } from './local-url.js'
 import { checkUpgrade } from './locate-version1.js'
 import { lossesOf, notesOf, refuseLosses } from './losses.js'
 import { Obstacles } from './obstacles.js'
@@ -112,6 +114,7 @@ async function rehearse(
   values: ConfigValues,
   { accepted }: SwitchCall,
 ): Promise<string[]> {
+  talk.note(`a start would copy InfluxDB ${source.files.version2 ? 2 : 1}.x from ${source.place.path}`)
   const folder = await mkdtemp(join(tmpdir(), 'hyperbyte-check-'))
   const reporter = ProgressReporter.fromFlags({ progress: 'auto', quiet: false })
   const run = async (signal: AbortSignal) => {
@@ -337,6 +340,7 @@ async function fillDirectory(
         users: files === null ? {} : userStates(files),
         openInputs,
         openBackupPort,
+        url: localUrlOf(values),
         areLossesAccepted: accepted === 'losses',
         finishedAtMs: Date.now(),
         ...copied,

@@ -73,3 +73,10 @@ export interface TaskAdmin {
   /** Resolves when the run has ended. */
   run(id: string, scheduledFor?: string): Promise<EndedRun>
 }
+
+/** The log of a run: its start, its error, and its end. */
+export function describeEvents({ id, status, scheduledFor, startedAt, finishedAt, log }: RunDocument): RunEvent[] {
+  const event = (time: string | undefined, message: string) =>
+    time === undefined ? [] : [{ runID: id, time, message }]
+  return [...event(startedAt, `Started task for ${scheduledFor}`), ...log, ...event(finishedAt, `Completed(${status})`)]
+}

@@ -1,6 +1,6 @@
 /** Turns tasks and their runs into the documents of `/api/v2/tasks`. */
 
-import type { EndedRun, RunDocument, RunEvent, TaskDocument } from '../../client/documents/task-documents.js'
+import type { EndedRun, RunDocument, TaskDocument } from '../../client/documents/task-documents.js'
 import {
   formatDuration,
   formatTime,
@@ -73,13 +73,6 @@ export function describeOpenRun(taskID: string, { id, scheduledNs, requestedNs, 
     ...(startedNs !== undefined && { startedAt: formatTime(startedNs) }),
     log: [],
   }
-}
-
-/** The log of a run: its start, its error, and its end. */
-export function describeEvents({ id, status, scheduledFor, startedAt, finishedAt, log }: RunDocument): RunEvent[] {
-  const event = (time: string | undefined, message: string) =>
-    time === undefined ? [] : [{ runID: id, time, message }]
-  return [...event(startedAt, `Started task for ${scheduledFor}`), ...log, ...event(finishedAt, `Completed(${status})`)]
 }
 
 function statusOf({ error, isCanceled }: TaskRun): RunDocument['status'] {

@@ -12,6 +12,7 @@ import type { InfluxFiles, InfluxPlace } from './influx-files.js'
 import { type Found, listSome } from './join-meta.js'
 import { listDirectory } from './list-directory.js'
 import {
+  findRivalBolt,
   influxFilesAround,
   isOfBackup,
   isVersion2Backup,
@@ -49,8 +50,9 @@ async function listTar(place: InfluxPlace, unpacking: UnpackOptions): Promise<In
   const files = [...walkSource(folder)]
   const all = directoriesOf(folder, files)
   const readable = all.filter((path) => recogniseInfluxFiles(path) === 'directory')
-  if (readable.length > 1) {
-    throw new BackupError('usage', rename(`${folder} has several data directories: ${listSome(readable)}`), {
+  const rivals = readable.flatMap((path) => [path, findRivalBolt(path) ?? []].flat())
+  if (rivals.length > 1) {
+    throw new BackupError('usage', rename(`${folder} has several data directories: ${listSome(rivals)}`), {
       hint: 'unpack it, and name one of them with --source',
     })
   }

@@ -17,6 +17,8 @@ export const LEGACY_META = /^meta\.\d{2,}$/
 export const LEGACY_ARCHIVE = /^(.+)\.([^.]+)\.(\d{5,})\.(\d{2,})$/
 
 export const BOLT_NAME = 'influxd.bolt'
+/** Without flags, `influxd upgrade` writes to this folder of its user's home, which for a package is the directory of 1.x. */
+export const HOME_OF_VERSION_2 = '.influxdbv2'
 export const BOLT_OF_BACKUP = /^(\d{8}T\d{6}Z)\.bolt(?:\.gz)?$/
 /** The archive of a shard, in a portable backup of 1.x or a backup of 2.x. */
 export const STAMPED_ARCHIVE = /^\d{8}T\d{6}Z\.s?\d+\.tar(?:\.gz)?$/
@@ -45,6 +47,17 @@ export function influxFilesAround(path: string): { path: string; kind: InfluxLay
     if (kind !== null && isRelated) return { path: place, kind }
   }
   return null
+}
+
+/** The bolt file of 2.x, if `path` is also a data directory of 1.x. */
+export function findRivalBolt(path: string): string | undefined {
+  if (recogniseInfluxFiles(path) !== 'directory') return undefined
+  return [join(path, BOLT_NAME), join(path, HOME_OF_VERSION_2, BOLT_NAME)].find(existsSync)
+}
+
+/** The `--source` that names the files of 1.x in `path`. */
+export function sourceOfVersion1(path: string): string {
+  return findRivalBolt(path) ? join(path, 'data') : path
 }
 
 /** Whether the folders `meta` and `wal` of a data directory are in their usual places. */

@@ -39,6 +39,8 @@ export interface SwitchRecord {
   readonly ignoresVersion1?: boolean
   /** A hash of each user's password and rights, by name. 0.5.0 wrote neither this nor the next keys. */
   readonly users?: Readonly<Record<string, string>>
+  /** The server's address at its first start. */
+  readonly url?: string
   /** See `applyConsent`. */
   readonly openInputs?: readonly string[]
   /** The address at which other machines could take backups of InfluxDB. */

@@ -170,7 +170,27 @@ test('write takes an argument, files, stdin and CSV, with a token that can only 
   await fails("write 'm v=1 1' -b home", 'failed to write data: 403', { variables })
   await fails("write 'm v='", 'failed to write data: 400 Bad Request: unable to parse', { variables })
   await fails('write -b written -f gone.lp', 'cannot read gone.lp')
-  await fails('write -b written --rate-limit 5MB/s', 'has no --rate-limit')
+})
+
+test('--rate-limit sends at most the bytes of a second in one request', async () => {
+  await newBucket('paced')
+  const { stderr } = await influx('write -b paced --rate-limit 14B/s --http-debug', {
+    stdin: 'm v=1 1\nm v=1 2\nm v=1 3\n',
+  })
+  expect([stderr.match(/^POST/gm)?.length, await sumOf('paced')]).toEqual([2, '3'])
+  await fails('write -b paced --rate-limit fast', 'must be like 5MB/s')
+})
+
+test('--errors-file takes the bad rows of CSV, and never the place of the input', async () => {
+  await newBucket('sorted')
+  writeFileSync(join(folder, 'rows.csv'), 'm|measurement,v|long,t|dateTime\nm,"1,5\n°C",1\nm,2,2\nm,3,never\n')
+  await fails('write -b sorted -f rows.csv --errors-file ./rows.csv', 'would overwrite the input')
+  await fails('write -b sorted -f rows.csv --errors-file gone/bad.csv', 'gone/bad.csv')
+  expect((await influx('write -b sorted -f rows.csv --errors-file bad.csv')).exit).toBe(0)
+  expect(readFileSync(join(folder, 'bad.csv'), 'utf8')).toMatch(
+    /^# error : line 2: .*\nm,"1,5\n°C",1\n# error : line 5: .*\nm,3,never\n$/,
+  )
+  expect(await sumOf('sorted')).toBe('2')
 })
 
 test('--skipRowOnError writes all other lines of a long gzipped file', async () => {
@@ -293,19 +313,26 @@ test('the API takes the scheme in small letters, and its errors have only the ke
 test('apply names what it skips, and applies nothing of a template with alerts', async () => {
   const files = join(import.meta.dirname, 'original/files')
   await fails(`apply -f ${files}/garden.yml -f ${files}/alerts.yml --force yes`, 'has the CheckDeadman "silence"')
-  await fails(`apply -f ${files}/garden.yml`, 'create the Bucket "garden"')
+  expect(await influx(`apply -f ${files}/garden.yml`)).toMatchObject({
+    exit: 1,
+    stdout: expect.stringMatching(/\| \+ +\| bucket-1 +\| 0{16} \| garden +\| 168h0m0s /),
+  })
   await fails('bucket list -n garden', 'not found')
   mkdirSync(join(folder, 'templates/inner'), { recursive: true })
   cpSync(`${files}/garden.yml`, join(folder, 'templates/inner/garden.yml'))
-  await fails('apply -f templates --force yes', 'the template is empty')
+  expect((await influx('apply -f templates --force yes')).stderr).toContain('the template is empty')
   const { stdout, stderr } = await influx('apply -R -f templates --force yes --json')
   expect(stderr.match(/\w+ "\w+"(?= is skipped)/g)).toEqual([
     'Dashboard "overview"',
     'Variable "bed"',
     'Label "outdoor"',
   ])
-  const [bucket, telegraf, task] = JSON.parse(stdout)
-  expect(bucket).toEqual({ action: 'create', kind: 'Bucket', name: 'garden', id: ID })
+  const withHexIds = (key: string, value: unknown, { source }: { source: string }) =>
+    key === 'id' && typeof value === 'number' ? BigInt(source).toString(16).padStart(16, '0') : value
+  const { buckets, telegrafConfigs } = JSON.parse(stdout.split(/(?<=^}\n)/m)[1], withHexIds).Summary
+  const [{ telegrafConfig: telegraf }] = telegrafConfigs
+  const task = (await json('task list')).find(({ name }: { name: string }) => name === 'means of "garden"')
+  expect(buckets).toMatchObject([{ id: (await json('bucket list -n garden'))[0].id, retentionPeriod: 604_800e9 }])
   expect((await json(`telegrafs -i ${telegraf.id}`)).config).toBe('[[inputs.cpu]]\n')
   expect(await json(`task delete -i ${task.id}`)).toMatchObject({ description: 'one value a day', offset: '90s' })
   await fails('apply --force yes', 'no valid YAML or JSON in line 2', { stdin: 'a: 1\nb: hush: [' })
@@ -457,6 +484,8 @@ test('config keeps the file of a switched stack, and a flag wins over a variable
   )
   expect(statSync(file).mode & 0o777).toBe(0o600)
   await text('org list -c new', options)
+  expect((await json('config', options)).cookie).toBeDefined()
+  await text('config old', options)
   await fails(`config create -n new -u ${server.url}`, 'already exists', options)
   await fails('config set -n gone -o x', 'not found', options)
   await text('config set -n new -o family -a', options)

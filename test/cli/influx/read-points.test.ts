@@ -14,6 +14,7 @@ const CSV: Input = {
   headers: [],
   skippedLineCount: 0,
   skipsBadRows: false,
+  errorsFile: '',
   isDebug: false,
 }
 

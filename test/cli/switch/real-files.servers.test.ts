@@ -1,7 +1,7 @@
 /** Switches of directories that InfluxDB 2.9.1 and 1.12.4 have written, and of generated ones that the check must judge like the start. */
 
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { version2Client } from '../../daemon/http/v2/version-2-client.js'
@@ -19,6 +19,7 @@ import {
   SHED,
   TOKENS,
 } from '../../operations/influx-files/version2/make-version2.js'
+import { lastingPort } from '../../support/lasting-port.js'
 import { runHere } from '../../support/run-here.js'
 import { serveBin, stopServed } from '../../support/serve-bin.js'
 
@@ -82,7 +83,32 @@ test('the default folder of influxd upgrade counts as files of 2.x', async () =>
   for (const name of ['influxd.bolt', 'engine']) renameSync(join(folder, name), join(folder, '.influxdbv2', name))
   const { exit, stderr } = await run([])
   expect([exit, stderr]).toEqual([2, expect.stringContaining('.influxdbv2/engine')])
-  expect((await run(['--check'], settingsIn(stderr, /^INFLUXD_/))).stdout).toBe('configuration ok\n')
+  expect(await run(['--check'], settingsIn(stderr, /^INFLUXD_/))).toMatchObject({
+    stdout: 'configuration ok\n',
+    stderr: expect.stringContaining('would copy InfluxDB 2.x'),
+  })
+  expect((await run(['--check'], settingsIn(stderr, /^INFLUXDB_/))).stderr).toContain('would copy InfluxDB 1.x')
+})
+
+test('a backfill asks for the version in a folder with both, and each printed source has its own points', async () => {
+  const { cwd, folder } = openSwitch('both-versions')
+  const backfill = (line: string) => runHere(['backfill', ...line.split(' ')], { cwd })
+  const { exit, stderr } = await backfill(`plan --source ${folder}`)
+  expect(exit).toBe(2)
+  const [, second, first] = /for 2.x, use (.*); for 1.x, use (.*)/.exec(stderr)!
+  expect((await backfill(`run ${first} --data-dir one --state s1`)).stderr).toContain('1 point ')
+  expect((await backfill(`run ${second} --data-dir two --state s2`)).stderr).toContain('2 points ')
+})
+
+test('the check before a removal prints the port of the server, and the source of the copied version', async () => {
+  const { cwd, folder } = openSwitch('both-versions')
+  const bind = `127.0.0.1:${await lastingPort()}`
+  const environment = { INFLUXDB_DATA_DIR: join(folder, 'data') }
+  await stopServed(await serveBin(FLAGS, { bind, cwd, environment }))
+  const path = join(cwd, 'new/from-influxdb.json')
+  writeFileSync(path, JSON.stringify({ ...JSON.parse(readFileSync(path, 'utf8')), shards: {} }))
+  const { stderr } = await runHere(['serve', '--check-influxdb', '--data-dir', 'new'], { cwd })
+  expect(stderr).toContain(`--source ${folder}/data --to http://${bind} `)
 })
 
 test('an organization without points takes no rights', async () => {

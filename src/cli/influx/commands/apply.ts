@@ -2,31 +2,24 @@
 
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { partition } from 'es-toolkit/array'
 import { loadAll, type YAMLException } from 'js-yaml'
 import { readWholeFile } from '../../read-input.js'
 import { talk } from '../../talk/talk.js'
 import { type Commands, command } from '../command.js'
 import { download } from '../download.js'
 import { failure } from '../failure.js'
-import { list, ORG, refused, text, toggle, USUAL, type Values } from '../flags.js'
+import { list, ORG, refused, SERVER, text, toggle, type Values } from '../flags.js'
 import { planTemplate, type Resource } from '../plan-template.js'
-import { type Columns, print } from '../print.js'
+import { OUTPUT, printChanges, printSummary, type Step } from '../print-template.js'
 import { askText } from '../prompts.js'
 import type { Server } from '../server.js'
 import { quote } from '../values.js'
 import { listBuckets } from './bucket.js'
 
-/** `id` is set for a bucket that exists, and for each resource once it is applied. */
-type Step = Resource & { readonly action: 'create' | 'update' | 'skip'; id?: string | undefined }
-
-const COLUMNS: Columns<Step> = {
-  Kind: ({ kind }) => kind,
-  Name: ({ name }) => name,
-  Action: ({ action }) => action,
-  ID: ({ id }) => id,
-}
 const FLAGS = {
-  ...USUAL,
+  ...SERVER,
+  ...OUTPUT,
   ...ORG,
   file: list('f'),
   'template-url': list('u'),
@@ -37,8 +30,6 @@ const FLAGS = {
   filter: list(),
   force: text(),
   quiet: toggle('q'),
-  'disable-color': toggle(),
-  'disable-table-borders': toggle(),
   'stack-id': refused('it has no stacks'),
   secret: refused('it has no secrets'),
 }
@@ -49,17 +40,13 @@ export const commands: Commands = {
     flags: FLAGS,
     async run({ flags, server }) {
       if (!['', 'yes', 'true', 'conflict'].includes(flags.force)) throw failure('--force must be yes')
-      const steps: Step[] = []
-      for (const each of planTemplate(await readTemplates(flags), flags)) {
-        const { kind, name, request } = each
-        const [bucket] = kind === 'Bucket' ? await listBuckets(server, 'failed to check template impact', { name }) : []
-        steps.push({ action: bucket ? 'update' : request ? 'create' : 'skip', id: bucket?.id, ...each })
-        if (!request) talk.trouble(`WARN: the ${kind} ${quote(name)} is skipped: HyperbyteDB has no such resource`)
-      }
-      if (flags.force === '') await confirm(steps)
+      const objects = await readTemplates(flags)
+      if (objects.length === 0) talk.trouble('WARN: the template is empty; name one with --file or --template-url')
+      const steps = await planSteps(server, planTemplate(objects, flags))
+      if (!flags.quiet) await printChanges(flags, steps)
+      if (flags.force === '') await confirm()
       await applySteps(server, steps)
-      const shown = steps.map(({ request: _, ...step }) => step)
-      if (!flags.quiet) await print(flags, COLUMNS, shown)
+      if (!flags.quiet) await printSummary(flags, steps)
     },
   }),
 }
@@ -89,11 +76,19 @@ function filesIn(path: string, recursive: boolean): string[] {
   return paths.filter((each) => statSync(each).isFile()).sort()
 }
 
-async function confirm(steps: readonly Step[]): Promise<void> {
-  for (const { action, kind, name, request } of steps) {
-    const rules = request?.body['retentionRules']
-    if (request) talk.trouble(`${action} the ${kind} ${quote(name)}${rules ? ` with ${JSON.stringify(rules)}` : ''}`)
+async function planSteps(server: Server, resources: readonly Resource[]): Promise<Step[]> {
+  const steps: Step[] = []
+  for (const each of resources) {
+    const { kind, name, request, settings } = each
+    const [bucket] = kind === 'Bucket' ? await listBuckets(server, 'failed to check template impact', { name }) : []
+    const old = bucket && { description: bucket.description ?? '', retentionRules: bucket.retentionRules }
+    if (request && settings) steps.push({ ...each, request, settings, old, id: bucket?.id })
+    else talk.trouble(`WARN: the ${kind} ${quote(name)} is skipped: HyperbyteDB has no such resource`)
   }
+  return steps
+}
+
+async function confirm(): Promise<void> {
   if (!(process.stdin.isTTY && /^y/i.test(await askText('Apply these resources? (y/N)', 'n'))))
     throw failure('aborted application of template', 'add --force yes to apply it without a question')
 }
@@ -102,9 +97,9 @@ async function confirm(steps: readonly Step[]): Promise<void> {
 async function applySteps(server: Server, steps: readonly Step[]): Promise<void> {
   const created: string[] = []
   try {
-    for (const step of ['create', 'update'].flatMap((action) => steps.filter((each) => each.action === action))) {
-      const { path, body } = step.request!
-      const what = `failed to ${step.action} the ${step.kind} ${quote(step.name)}`
+    for (const step of partition(steps, ({ old }) => !old).flat()) {
+      const { path, body } = step.request
+      const what = `failed to ${step.old ? 'update' : 'create'} the ${step.kind} ${quote(step.name)}`
       const route = step.id ? `PATCH ${path}/${step.id}` : `POST ${path}`
       step.id = (await server.ask<{ id: string }>(what, route, { body })).id
       if (step.kind !== 'Bucket') created.push(`${path}/${step.id}`)

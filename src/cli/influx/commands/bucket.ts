@@ -1,5 +1,6 @@
 /** `influx bucket`. */
 
+import { talk } from '../../talk/talk.js'
 import { type Commands, command } from '../command.js'
 import { failure } from '../failure.js'
 import { ORG, required, text, USUAL, type Values } from '../flags.js'
@@ -11,6 +12,7 @@ export interface Bucket {
   readonly id: string
   readonly name: string
   readonly orgID: string
+  readonly description?: string
   readonly retentionRules: readonly { readonly everySeconds: number; readonly shardGroupDurationSeconds?: number }[]
 }
 
@@ -38,7 +40,8 @@ export const commands: Commands = {
     async run({ flags, server }) {
       const { name, 'schema-type': schemaType } = flags
       const what = 'failed to create bucket'
-      const body = { name, schemaType, ...settingsOf(flags, 0) }
+      if (schemaType === 'explicit') talk.trouble('WARN: as in InfluxDB OSS, the bucket gets an implicit schema')
+      const body = { name, schemaType: schemaType.replace(/^explicit$/, ''), ...settingsOf(flags, 0) }
       // A server of version 1 accepts a repeated request.
       if ((await listBuckets(server, what, { name })).length > 0)
         throw failure(`${what}: 422 Unprocessable Entity: bucket with name ${name} already exists`)

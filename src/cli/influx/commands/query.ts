@@ -2,9 +2,10 @@
 
 import { AnnotatedCsvReader } from '../../../engine/client.js'
 import { readWholeFile } from '../../read-input.js'
+import { talk } from '../../talk/talk.js'
 import { type Commands, command } from '../command.js'
 import { failAs, failure } from '../failure.js'
-import { ORG, refused, SERVER, text, toggle } from '../flags.js'
+import { list, ORG, SERVER, text, toggle } from '../flags.js'
 import { FluxTables } from '../flux-tables.js'
 import { printText } from '../print.js'
 
@@ -18,10 +19,15 @@ export const commands: Commands = {
       ...ORG,
       file: text('f'),
       raw: toggle('r'),
-      profilers: refused('its Flux has no profilers', 'p'),
+      profilers: list('p'),
     },
     args: '[SCRIPT|@FILE|-]',
     async run({ flags, args, server }) {
+      // Their tables have the plan, the memory and the operators of InfluxDB's own engine.
+      if (flags.profilers.length > 0)
+        talk.trouble(
+          'WARN: the result has no tables of profilers; hyperbyte debug plan --flux --analyze measures a script',
+        )
       const body = { query: await readScript(flags.file, args[0]), type: 'flux', dialect: DIALECT }
       await failAs('failed to execute query', printResponse(server.read('POST query', { body }), flags.raw))
     },

@@ -1,5 +1,6 @@
 /** `influx task`, with the runs and logs of tasks. */
 
+import { describeEvents, type RunDocument } from '../../../client/documents/task-documents.js'
 import { type Commands, command } from '../command.js'
 import { ORG, refused, required, text, USUAL, type Values } from '../flags.js'
 import { type Columns, print, printText, without } from '../print.js'
@@ -7,6 +8,7 @@ import { checkId, parseCount, quote } from '../values.js'
 import { readScript } from './query.js'
 
 type Item = Readonly<Record<string, string | undefined>>
+type Run = Item & RunDocument
 
 /** From each heading to the key of its value. */
 const columnsOf = (keys: Record<string, string>): Columns<Item> =>
@@ -90,9 +92,15 @@ export const commands: Commands = {
     flags: { ...OF_RUN, after: text(), before: text(), limit: text() },
     async run({ flags, server }) {
       const [what, path] = ['failed to list runs', pathOf(flags['task-id'], flags['run-id'])]
-      if (flags['run-id']) return await print(flags, RUNS, [await server.ask<Item>(what, `GET ${path}`)])
       const search = { afterTime: flags.after, beforeTime: flags.before, limit: parseCount('limit', flags.limit) }
-      await print(flags, RUNS, (await server.ask<{ runs: Item[] }>(what, `GET ${path}/runs`, { search })).runs)
+      const { runs } = flags['run-id']
+        ? { runs: [await server.ask<Run>(what, `GET ${path}`)] }
+        : await server.ask<{ runs: Run[] }>(what, `GET ${path}/runs`, { search })
+      const json = runs.map((run) => {
+        const log = describeEvents(run)
+        return { ...without(['logs'], run), log: log.length > 0 ? log : undefined }
+      })
+      await print(flags, RUNS, runs, json)
     },
   }),
   'task run retry': command({
@@ -108,7 +116,8 @@ export const commands: Commands = {
     flags: OF_RUN,
     async run({ flags, server }) {
       const route = `GET ${pathOf(flags['task-id'], flags['run-id'])}/logs`
-      await print(flags, LOGS, (await server.ask<{ events: Item[] }>('failed to list logs', route)).events)
+      const { events } = await server.ask<{ events: Item[] }>('failed to list logs', route)
+      await print(flags, LOGS, events, events.length > 0 ? events : null)
     },
   }),
 }

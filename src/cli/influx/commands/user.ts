@@ -1,6 +1,7 @@
 /** `influx user` and `influx org`. */
 
 import { talk } from '../../talk/talk.js'
+import { checkOrganization } from '../check-organization.js'
 import { type Commands, command } from '../command.js'
 import { failure } from '../failure.js'
 import { ORG, required, SERVER, text, USUAL, type Values } from '../flags.js'
@@ -11,7 +12,10 @@ import { checkId, checkPassword, quote } from '../values.js'
 import { ALL } from './bucket.js'
 
 type Named = Readonly<Record<'id' | 'name', string>>
+type Organization = Named & { readonly links: { readonly self: string } }
 
+/** The server does not know when the organization was created. This is how InfluxDB prints an unknown time. */
+const NO_TIME = '0001-01-01T00:00:00Z'
 const COLUMNS: Columns<Named> = { ID: ({ id }) => id, Name: ({ name }) => name }
 const CHOICE = { id: text('i'), name: text('n') }
 
@@ -20,9 +24,10 @@ export const commands: Commands = {
     summary: 'Show the organization',
     flags: { ...USUAL, id: text('i', 'INFLUX_ORG_ID'), name: text('n', 'INFLUX_ORG') },
     async run({ flags, server }) {
+      if (flags.name) await checkOrganization(server, flags.name)
       const search = { org: flags.name, orgID: flags.id }
-      const { orgs } = await server.ask<{ orgs: Named[] }>('failed to list orgs', 'GET orgs', { search })
-      await print(flags, COLUMNS, without(['status'], orgs))
+      const { orgs } = await server.ask<{ orgs: Organization[] }>('failed to list orgs', 'GET orgs', { search })
+      await print(flags, COLUMNS, without(['status'], orgs.map(asOriginal)))
     },
   }),
   'user create': command({
@@ -62,6 +67,14 @@ export const commands: Commands = {
       await print(flags, deleted(COLUMNS), user)
     },
   }),
+}
+
+function asOriginal({ links, ...org }: Organization) {
+  const others = {
+    dashboards: `/api/v2/dashboards?org=${encodeURIComponent(org.name)}`,
+    secrets: `${links.self}/secrets`,
+  }
+  return { links: { ...links, ...others }, ...org, createdAt: NO_TIME, updatedAt: NO_TIME }
 }
 
 export async function findUser(server: Server, choice: Values<typeof CHOICE>): Promise<Named> {

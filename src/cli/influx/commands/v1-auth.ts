@@ -7,6 +7,7 @@ import { type Authorization, authorizationPrinter, BUCKET_RIGHTS, bucketPermissi
 import { type Commands, command } from '../command.js'
 import { failure } from '../failure.js'
 import { ORG, required, SERVER, text, toggle, USUAL, type Values } from '../flags.js'
+import { printJson } from '../print.js'
 import { askNewPassword } from '../prompts.js'
 import type { Server } from '../server.js'
 import { checkId, checkPassword, quote } from '../values.js'
@@ -62,7 +63,8 @@ export const commands: Commands = {
       const { authorizations } = await server.ask<Logins>('could not find authorizations', `GET ${PATH}`, { search })
       const matches = ({ user, userID }: Authorization) =>
         ['', user].includes(flags.user) && ['', userID].includes(flags['user-id'])
-      await printLogins(flags, authorizations.filter(matches))
+      const logins = authorizations.filter(matches)
+      await (flags.json && logins.length === 0 ? printJson(null) : printLogins(flags, logins))
     },
   }),
   'v1 auth set-password': command({

@@ -30,6 +30,11 @@ export const commands: Commands = {
       const bucketID = checkId('bucket', flags['bucket-id'])
       const body = { bucketID, database: flags.db, retention_policy: flags.rp, default: flags.default }
       const what = `failed to create dbrp for bucket ${quote(bucketID)}`
+      // The server accepts a repeated request.
+      const search = { db: flags.db, rp: flags.rp }
+      const { content } = await server.ask<{ content: Mapping[] }>(what, 'GET dbrps', { search })
+      if (content.some(({ virtual }) => virtual === false))
+        throw failure(`${what}: 422 Unprocessable Entity: another DBRP mapping with same orgID, db, and rp exists`)
       await print(flags, COLUMNS, await server.ask<Mapping>(what, 'POST dbrps', { body }))
     },
   }),

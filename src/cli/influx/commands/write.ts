@@ -1,12 +1,14 @@
 /** `influx write` and `influx delete`. */
 
 import { encodeRaw } from '../../../client/codec/raw-text.js'
+import { RateLimiter } from '../../../operations/rate-limiter.js'
 import { type Commands, command } from '../command.js'
+import { emptyErrorsFile } from '../errors-file.js'
 import { failAs, failure } from '../failure.js'
-import { list, ORG, refused, required, SERVER, text, toggle, type Values } from '../flags.js'
+import { list, ORG, required, SERVER, text, toggle, type Values } from '../flags.js'
 import { printText } from '../print.js'
 import { type Input, readPoints } from '../read-points.js'
-import { checkId, parseCount } from '../values.js'
+import { checkId, parseBytesPerSecond, parseCount } from '../values.js'
 import { findBucket } from './bucket.js'
 
 const BUCKET = {
@@ -30,8 +32,8 @@ const WRITE = {
   // A line has no limit here.
   'max-line-length': text(),
   encoding: text(),
-  'errors-file': refused('hyperbyte import has one'),
-  'rate-limit': refused('hyperbyte import has --rate'),
+  'errors-file': text(),
+  'rate-limit': text(),
 }
 const CHOICES = { precision: ['ns', 'us', 'ms', 's'], format: ['lp', 'csv'], compression: ['none', 'gzip'] }
 const BATCH_LENGTH = 500_000
@@ -44,18 +46,21 @@ export const commands: Commands = {
     async run({ flags, args, server }) {
       requireBucket(flags)
       const bucket = flags['bucket-id'] ? checkId('bucket', flags['bucket-id']) : flags.bucket
+      const rate = parseBytesPerSecond(flags['rate-limit'])
+      const [limiter, { signal }] = [new RateLimiter(rate), new AbortController()]
       const send = async (lines: string, precision: string) => {
         const request = { search: { bucket, precision }, body: encodeRaw(lines) }
+        await limiter.take(request.body.length, signal)
         await server.ask('failed to write data', 'POST write', request)
       }
-      await sendInBatches(inputOf(flags, args[0]), send)
+      await sendInBatches(inputOf(flags, args[0]), send, Math.min(rate, BATCH_LENGTH))
     },
   }),
   'write dryrun': command({
     summary: 'Print the line protocol that a write would send',
     flags: WRITE,
     args: '[LINES|@FILE|-]',
-    run: ({ flags, args }) => sendInBatches(inputOf(flags, args[0]), printText),
+    run: ({ flags, args }) => sendInBatches(inputOf(flags, args[0]), printText, BATCH_LENGTH),
   }),
   delete: command({
     summary: 'Delete the points between two times',
@@ -89,8 +94,11 @@ function inputOf(flags: Values<typeof WRITE>, argument = ''): Input {
   if (isStdin && argument === '' && process.stdin.isTTY)
     throw failure('there is nothing to write', 'give lines as an argument, or --file')
   const named = /^@(.+)/s.exec(argument)?.[1]
+  const files = [...flags.file, ...(named ? [named] : []), ...(isStdin ? ['-'] : [])]
+  if (flags['errors-file']) emptyErrorsFile(flags['errors-file'], files)
   return {
-    files: [...flags.file, ...(named ? [named] : []), ...(isStdin ? ['-'] : [])],
+    files,
+    errorsFile: flags['errors-file'],
     urls: flags.url,
     inline: isStdin || named ? '' : argument,
     format: flags.format || (flags.header.length > 0 ? 'csv' : ''),
@@ -103,7 +111,11 @@ function inputOf(flags: Values<typeof WRITE>, argument = ''): Input {
 }
 
 /** Lines never wait for later ones, so those of a slow pipe arrive at once. The first refused batch ends the write. */
-async function sendInBatches(input: Input, send: (lines: string, precision: string) => Promise<void>): Promise<void> {
+async function sendInBatches(
+  input: Input,
+  send: (lines: string, precision: string) => Promise<void>,
+  batchLength: number,
+): Promise<void> {
   const pieces = readPoints(input)
   try {
     for (;;) {
@@ -112,7 +124,7 @@ async function sendInBatches(input: Input, send: (lines: string, precision: stri
       let batch = ''
       for (const [at, line] of value.lines.entries()) {
         batch += `${line}\n`
-        if (batch.length < BATCH_LENGTH && at < value.lines.length - 1) continue
+        if (batch.length < batchLength && at < value.lines.length - 1) continue
         await send(batch, value.precision)
         batch = ''
       }

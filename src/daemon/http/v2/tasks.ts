@@ -3,9 +3,13 @@
  * On version 1, a list has all tasks, and the response to a run on demand waits for its end.
  */
 
-import { type RunDocument, TASKS_PATH, type TaskDocument } from '../../../client/documents/task-documents.js'
+import {
+  describeEvents,
+  type RunDocument,
+  TASKS_PATH,
+  type TaskDocument,
+} from '../../../client/documents/task-documents.js'
 import { HyperbyteError, isVersion2, type MetaState, organizationOf } from '../../../engine/index.js'
-import { describeEvents } from '../../tasks/describe-task.js'
 import { type ServedTasks, taskAdminOf } from '../../tasks/task-admin.js'
 import { findLogin, taskContextOf } from '../../tasks/task-owner.js'
 import { parseRfc3339 } from '../parse-rfc3339.js'

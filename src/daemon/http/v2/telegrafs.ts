@@ -82,7 +82,9 @@ function requireTelegraf(call: Call, action: Action): TelegrafConfig {
 
 function parseTelegraf(call: Call, id: string): TelegrafConfig {
   const text = stringIn(call, 'config')
-  if (!text) throw new HyperbyteError('invalid', 'config must have the configuration as TOML; plugins is not supported')
+  // As in InfluxDB, a new configuration may be empty. An empty text never replaces one.
+  if (text === undefined || (text === '' && (call.id !== '' || call.body['plugins'])))
+    throw new HyperbyteError('invalid', 'config must have the configuration as TOML; plugins is not supported')
   const buckets: unknown = Object(call.body['metadata']).buckets ?? bucketsIn(text)
   if (!Array.isArray(buckets) || buckets.some((name) => typeof name !== 'string'))
     throw new HyperbyteError('invalid', 'metadata.buckets must be a list of names')

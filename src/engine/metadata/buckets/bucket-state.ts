@@ -9,7 +9,7 @@
 
 /** There is one organization. */
 export const ORGANIZATION_ID = '0000000000000001'
-const UNNAMED_ORGANIZATION = 'hyperbyte'
+export const UNNAMED_ORGANIZATION = 'hyperbyte'
 
 export interface BucketAlias {
   readonly name: string

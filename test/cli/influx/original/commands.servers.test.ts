@@ -65,7 +65,6 @@ needs('influx CLI 2').test(
       'v1 dbrp create --bucket-id $POND --db old --rp year: exit 0',
       'v1 auth create --username other --password short --read-bucket $POND: exit 0',
       'v1 auth create --username bob --password hush-hush --read-bucket $POND: exit 1',
-      'telegrafs create -n empty: exit 1',
     ])
   },
 )

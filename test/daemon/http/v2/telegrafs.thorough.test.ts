@@ -85,7 +85,7 @@ test('a token reaches only the configurations of its permissions', async () => {
 
 test('the size of one configuration, and that of all, is bounded', async () => {
   const post = async (length: number) => (await admin.send('POST', PATH, { config: '#'.repeat(length) })).text
-  expect(await post(0)).toContain('config must have')
+  expect((await admin.send('POST', PATH, { config: '', plugins: [] })).text).toContain('config must have')
   expect(await post(2 ** 20)).toContain('at most 1 MiB')
   for (let i = 0; i < 4; i++) await post(1_000_000)
   expect(await post(1_000_000)).toContain('4 MiB of them')
