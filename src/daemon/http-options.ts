@@ -6,7 +6,7 @@ import type { QueryLimits } from '../engine/index.js'
 import { DEFAULT_HTTP_SETTINGS, type HttpSettings } from './http/http-settings.js'
 
 /** The share of `memory.limit`: 4 MiB of 512 MiB. */
-const SPAN_CACHE_SHARE = 1 / 128
+const TILE_CACHE_SHARE = 1 / 128
 
 export function toHttpSettings(
   { values, origins }: Pick<LoadedConfig, 'values' | 'origins'>,
@@ -20,7 +20,7 @@ export function toHttpSettings(
     bindPort: values['http.bind-address'].port,
     bodyBytesMax: values['http.max-body-size'],
     bodiesInFlightBytesMax: values['http.max-bodies-in-flight-size'],
-    spanCacheBytesMax: Math.min(DEFAULT_HTTP_SETTINGS.spanCacheBytesMax, values['memory.limit'] * SPAN_CACHE_SHARE),
+    tileCacheBytesMax: Math.min(DEFAULT_HTTP_SETTINGS.tileCacheBytesMax, values['memory.limit'] * TILE_CACHE_SHARE),
     connectionCountMax: values['http.max-connection-limit'],
     keepAliveTimeoutMs: values['http.idle-timeout'],
     concurrentWriteCountMax: values['http.max-concurrent-write-limit'],

@@ -89,7 +89,7 @@ export interface HttpSettings extends ServiceSettings {
   /** Largest request body, before and after unpacking. */
   readonly bodyBytesMax: number
   /** The memory for the finished text of responses. */
-  readonly spanCacheBytesMax: number
+  readonly tileCacheBytesMax: number
   readonly connectionCountMax: number
   /** `timeoutMs` among them is the query timeout. */
   readonly limits: QueryLimits
@@ -133,7 +133,7 @@ export const DEFAULT_HTTP_SETTINGS: HttpSettings = {
   accessLog: null,
   bodyBytesMax: 25_000_000,
   // A million gzipped rows of a time and a float.
-  spanCacheBytesMax: 24 * 2 ** 20,
+  tileCacheBytesMax: 24 * 2 ** 20,
   // 16 bodies of the largest size.
   bodiesInFlightBytesMax: 400_000_000,
   connectionCountMax: 0,

@@ -7,7 +7,7 @@ import { constants } from 'node:buffer'
 import type { IncomingMessage } from 'node:http'
 import { setImmediate } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { gunzip, gunzipSync } from 'node:zlib'
+import { gunzip, gunzipSync, constants as zlibConstants } from 'node:zlib'
 import { freeIfLarge, POOL_SHARES } from '../../engine/index.js'
 import type { BodyBudget } from '../limits/body-budget.js'
 import { CUT_BODY, hasStrayBytes, mayBeCut } from './connection/stray-bytes.js'
@@ -172,6 +172,8 @@ function readPlain(
 /** Below both sizes, unpacking takes less than 1 ms, which is cheaper than a trip to the thread pool. */
 const SYNC_PACKED_BYTES_MAX = 16 * 1024
 const SYNC_UNPACKED_BYTES_MAX = 256 * 1024
+/** Telegraf's batch of 1,000 lines fits several times. */
+const CHUNK_BYTES_MAX = 2 ** 20
 
 async function unpack(packed: Uint8Array, bytesMax: number, budget: BodyBudget): Promise<BodyOutcome> {
   if (packed.length === 0) return { kind: 'bad-gzip', text: 'EOF' }
@@ -206,10 +208,10 @@ function claimedLength(packed: Uint8Array): number {
 
 function unpackBytes(packed: Uint8Array, bytesMax: number): Buffer | Promise<Buffer> {
   const maxOutputLength = Math.min(Math.max(bytesMax, 1), constants.MAX_LENGTH)
-  if (packed.length <= SYNC_PACKED_BYTES_MAX && bytesMax <= SYNC_UNPACKED_BYTES_MAX) {
-    return gunzipSync(packed, { maxOutputLength })
-  }
-  return POOL_SHARES.gunzip(() => promisify(gunzip)(packed, { maxOutputLength }))
+  // Node would make a trip to the thread pool for each 16 KiB, and then join the chunks. After a full chunk, it allocates another.
+  const options = { maxOutputLength, chunkSize: Math.min(bytesMax, CHUNK_BYTES_MAX) + zlibConstants.Z_MIN_CHUNK }
+  if (packed.length <= SYNC_PACKED_BYTES_MAX && bytesMax <= SYNC_UNPACKED_BYTES_MAX) return gunzipSync(packed, options)
+  return POOL_SHARES.gunzip(() => promisify(gunzip)(packed, options))
 }
 
 function isTooLarge(error: unknown): boolean {

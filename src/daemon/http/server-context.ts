@@ -9,7 +9,7 @@ import type { RequestMetrics } from '../metrics/request-metrics.js'
 import type { ServerStatus } from '../status/server-status.js'
 import type { CheckpointSessions } from './checkpoint-sessions.js'
 import type { ClientProfiles } from './client-profiles.js'
-import type { SpanCache } from './encode/span-cache.js'
+import type { TileCache } from './encode/tile-cache.js'
 import type { HttpSettings } from './http-settings.js'
 import type { BodyBuffers } from './read-body.js'
 import type { Sessions } from './sessions.js'
@@ -18,7 +18,7 @@ export interface ServerContext extends ListenerServices {
   readonly settings: HttpSettings
   readonly trustedProxies: TrustedProxies
   readonly bodyBuffers: BodyBuffers
-  readonly spanCache: SpanCache
+  readonly tileCache: TileCache
   readonly metrics: RequestMetrics
   readonly metricsPage: MetricsPage
   readonly checkpoints: CheckpointSessions

@@ -27,7 +27,7 @@ import { CheckpointSessions } from './checkpoint-sessions.js'
 import { ClientProfiles } from './client-profiles.js'
 import { serveConnections } from './connection/serve-connections.js'
 import { clientOf, createListener, replaceCertificate } from './create-listener.js'
-import { SpanCache } from './encode/span-cache.js'
+import { TileCache } from './encode/tile-cache.js'
 import { handleRequest, isWriteRequest } from './handle-request.js'
 import { DEFAULT_HTTP_SETTINGS, type HttpSettings } from './http-settings.js'
 import { listenOnSocket } from './listen-on-socket.js'
@@ -178,7 +178,7 @@ function createContext(services: ListenerServices, settings: HttpSettings): Serv
     ...services,
     settings,
     trustedProxies: new TrustedProxies(settings.trustedProxies),
-    spanCache: new SpanCache(settings.spanCacheBytesMax, () => performance.now()),
+    tileCache: new TileCache(settings.tileCacheBytesMax, () => performance.now()),
     bodyBuffers: new BodyBuffers(),
     metrics,
     metricsPage: new MetricsPage(metrics, services, settings.cluster),

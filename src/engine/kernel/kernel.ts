@@ -38,8 +38,8 @@ export interface Kernel {
     limit: number,
     result: number,
   ): number
-  findSpan(row: number, to: number, count: number): number
-  writeSpanBits(row: number, count: number, at: number): number
+  findTile(row: number, to: number, count: number): number
+  writeTileBits(row: number, count: number, at: number): number
   hashBytes(at: number, count: number): number
   deflateBlock(source: number, count: number, work: number, target: number): number
   computePowers(): void

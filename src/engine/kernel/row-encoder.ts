@@ -37,8 +37,8 @@ export interface RowLayout {
   readonly timeZone?: string | undefined
 }
 
-/** The rows of a span: see `findSpan`. */
-export const SPAN_ROWS = 128
+/** The rows of a tile: see `findTile`. */
+export const TILE_ROWS = 128
 
 // As in encode-rows.ts.
 const KINDS = { float: 0, integer: 1, unsigned: 2, boolean: 3, time: 4, epoch: 5, string: 6 } as const
@@ -96,19 +96,19 @@ export class RowEncoder implements CellSource {
   }
 
   /**
-   * Returns the first row of the next span from `row` on, or the end of the rows. A span is `SPAN_ROWS` rows at equal steps of time, and
+   * Returns the first row of the next tile from `row` on, or the end of the rows. A tile is `TILE_ROWS` rows at equal steps of time, and
    * starts at a multiple of its duration. The first column must be a time without nulls.
    */
-  findSpan(row: number): number {
-    return this.#from + this.#kernel.exports.findSpan(row - this.#from, this.#to - this.#from, SPAN_ROWS)
+  findTile(row: number): number {
+    return this.#from + this.#kernel.exports.findTile(row - this.#from, this.#to - this.#from, TILE_ROWS)
   }
 
-  /** Returns the times, nulls and values of the span at `nextRow`, and their hash. The other columns must be numbers. */
-  readSpan(): { bits: Uint8Array; hash: number } {
+  /** Returns the times, nulls and values of the tile at `nextRow`, and their hash. The other columns must be numbers. */
+  readTile(): { bits: Uint8Array; hash: number } {
     const kernel = this.#kernel
     const start = this.#end
-    kernel.reserve(start + 9 * SPAN_ROWS * this.#layout.columns.length)
-    const length = kernel.exports.writeSpanBits(this.nextRow - this.#from, SPAN_ROWS, start) - start
+    kernel.reserve(start + 9 * TILE_ROWS * this.#layout.columns.length)
+    const length = kernel.exports.writeTileBits(this.nextRow - this.#from, TILE_ROWS, start) - start
     return { bits: new Uint8Array(kernel.bytes.buffer, start, length), hash: kernel.exports.hashBytes(start, length) }
   }
 

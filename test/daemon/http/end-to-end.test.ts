@@ -80,6 +80,22 @@ test('Arrow and gzip answers hold the same rows', async () => {
   expect(JSON.parse(gunzipSync(packed.bytes).toString()).results[0].series).toHaveLength(2)
 })
 
+test('a refreshed panel shows a late point at once, with and without gzip', async () => {
+  await target.send('POST', '/query?q=CREATE+DATABASE+panels')
+  const values = Array.from({ length: 9000 }, (_, second) => [1000 * second, Math.sin(second + 1)])
+  const write = (rows: number[][]) =>
+    target.send('POST', '/write?db=panels&precision=ms', { body: rows.map(([ms, v]) => `m v=${v} ${ms}`).join('\n') })
+  await write(values)
+  const path = `/query?db=panels&epoch=ms&q=${encodeURIComponent('SELECT v FROM m')}`
+  for (const row of [300, 301, 4000, 8000]) {
+    const packed = await target.send('GET', path, { headers: { 'Accept-Encoding': 'gzip' } })
+    expect(JSON.parse(gunzipSync(packed.bytes).toString()).results[0].series[0].values).toEqual(values)
+    expect(JSON.parse((await target.send('GET', path)).text).results[0].series[0].values).toEqual(values)
+    values[row][1] = row
+    await write([values[row]])
+  }
+})
+
 test('a statement that fails in Arrow is answered in JSON', async () => {
   const path = `/query?q=${encodeURIComponent('SELECT f FROM nowhere..m')}`
   const answer = await target.send('GET', path, { headers: { Accept: 'application/vnd.apache.arrow.stream' } })

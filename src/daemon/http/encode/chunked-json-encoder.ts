@@ -9,7 +9,7 @@ import { ByteWriter, type Piece } from './byte-writer.js'
 import { writeFailure, writeResultTail, writeSeriesHead } from './json-shapes.js'
 import { jsonLayoutOf } from './layout-of.js'
 import { type ResultEncoder, rowsPerTurn } from './result-encoder.js'
-import type { SpanWriter } from './span-writer.js'
+import type { TileWriter } from './tile-writer.js'
 import { writeJsonRows } from './write-json-rows.js'
 
 /** Clients use chunks to see rows early, so rows of a slow query do not wait for a full piece. */
@@ -22,7 +22,7 @@ export class ChunkedJsonEncoder implements ResultEncoder {
   readonly isFinished = false
   readonly #epochDivisor: bigint | null
   readonly #chunkSize: number
-  readonly #spans: SpanWriter | null
+  readonly #tiles: TileWriter | null
   readonly #writer = new ByteWriter()
   /** Position in the writer where the open document starts; -1 when its first bytes are sent. */
   #documentStart = 0
@@ -34,9 +34,9 @@ export class ChunkedJsonEncoder implements ResultEncoder {
   /** A document of this statement has been closed. */
   #hasDocuments = false
 
-  constructor(epochDivisor: bigint | null, chunkSize: number, spans: SpanWriter | null) {
+  constructor(epochDivisor: bigint | null, chunkSize: number, tiles: TileWriter | null) {
     this.#epochDivisor = epochDivisor
-    this.#spans = spans
+    this.#tiles = tiles
     this.#chunkSize = chunkSize
   }
 
@@ -69,7 +69,7 @@ export class ChunkedJsonEncoder implements ResultEncoder {
       let end = Math.min(row + step, frame.rowCount, row + chunkSize - this.#rowCount)
       if (this.#rowCount === 0) this.#writer.ascii(',"values":[')
       try {
-        end = writeJsonRows(this.#writer, layout, { from: row, to: end, isFirst: this.#rowCount === 0 }, this.#spans)
+        end = writeJsonRows(this.#writer, layout, { from: row, to: end, isFirst: this.#rowCount === 0 }, this.#tiles)
       } catch (error) {
         if (!(error instanceof HyperbyteError)) throw error
         this.#failDocument(error.message)

@@ -8,7 +8,7 @@ import { JsonEncoder } from './json-encoder.js'
 import { MsgpackEncoder } from './msgpack-encoder.js'
 import { PrettyJsonEncoder } from './pretty-json-encoder.js'
 import type { ResultEncoder } from './result-encoder.js'
-import type { SpanWriter } from './span-writer.js'
+import type { TileWriter } from './tile-writer.js'
 import { withTextTimes } from './with-text-times.js'
 
 export interface AnswerShape {
@@ -30,20 +30,20 @@ export async function openArrowEncoder(): Promise<ResultEncoder> {
   return new (await import('./arrow-encoder.js')).ArrowEncoder()
 }
 
-/** Only JSON uses `spans`. */
-export function encoderOf(format: InfluxFormat, shape: AnswerShape, spans: SpanWriter | null = null): ResultEncoder {
+/** Only JSON uses `tiles`. */
+export function encoderOf(format: InfluxFormat, shape: AnswerShape, tiles: TileWriter | null = null): ResultEncoder {
   if (shape.hasTextTimes === true) {
-    const encoder = encoderOf(format, { ...shape, epoch: '', hasTextTimes: false }, spans)
+    const encoder = encoderOf(format, { ...shape, epoch: '', hasTextTimes: false }, tiles)
     return format === 'application/json' ? encoder : withTextTimes(encoder)
   }
   const epochDivisor = epochDivisorOf(shape.epoch)
   switch (format) {
     case 'application/json': {
       // Indenting needs the text of each row.
-      const ownSpans = shape.isPretty ? null : spans
+      const ownTiles = shape.isPretty ? null : tiles
       const json = shape.isChunked
-        ? new ChunkedJsonEncoder(epochDivisor, shape.chunkSize, ownSpans)
-        : new JsonEncoder(epochDivisor, ownSpans)
+        ? new ChunkedJsonEncoder(epochDivisor, shape.chunkSize, ownTiles)
+        : new JsonEncoder(epochDivisor, ownTiles)
       return shape.isPretty ? new PrettyJsonEncoder(json) : json
     }
     case 'application/csv':

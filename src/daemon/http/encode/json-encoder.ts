@@ -9,7 +9,7 @@ import { ByteWriter, type Piece } from './byte-writer.js'
 import { writeFailure, writeResultTail, writeSeriesHead } from './json-shapes.js'
 import { jsonLayoutOf } from './layout-of.js'
 import { type ResultEncoder, rowsPerTurn } from './result-encoder.js'
-import type { SpanWriter } from './span-writer.js'
+import type { TileWriter } from './tile-writer.js'
 import { writeJsonRows } from './write-json-rows.js'
 
 type EndEvent = Extract<QueryEvent, { kind: 'statement-end' }>
@@ -18,7 +18,7 @@ export class JsonEncoder implements ResultEncoder {
   readonly contentType = 'application/json'
   isFinished = false
   readonly #epochDivisor: bigint | null
-  readonly #spans: SpanWriter | null
+  readonly #tiles: TileWriter | null
   readonly #writer = new ByteWriter()
   #statementId = -1
   /** Position in the writer where the current result starts; -1 when its first bytes are sent. */
@@ -30,9 +30,9 @@ export class JsonEncoder implements ResultEncoder {
   #isSeriesPartial = false
   #isAnySent = false
 
-  constructor(epochDivisor: bigint | null, spans: SpanWriter | null = null) {
+  constructor(epochDivisor: bigint | null, tiles: TileWriter | null = null) {
     this.#epochDivisor = epochDivisor
-    this.#spans = spans
+    this.#tiles = tiles
   }
 
   *encode(event: QueryEvent): Iterable<Piece> {
@@ -88,7 +88,7 @@ export class JsonEncoder implements ResultEncoder {
 
   #tryRows(layout: RowLayout, from: number, to: number): number {
     try {
-      return writeJsonRows(this.#writer, layout, { from, to, isFirst: !this.#hasRows }, this.#spans)
+      return writeJsonRows(this.#writer, layout, { from, to, isFirst: !this.#hasRows }, this.#tiles)
     } catch (error) {
       if (!(error instanceof HyperbyteError)) throw error
       this.#fail(error.message)

@@ -3,9 +3,9 @@
  * event loop; long strings end a call early.
  */
 
-import { HyperbyteError, RowEncoder, type RowLayout, SPAN_ROWS } from '../../../engine/index.js'
+import { HyperbyteError, RowEncoder, type RowLayout, TILE_ROWS } from '../../../engine/index.js'
 import type { ByteWriter } from './byte-writer.js'
-import type { SpanWriter } from './span-writer.js'
+import type { TileWriter } from './tile-writer.js'
 
 export interface RowRange {
   readonly from: number
@@ -22,15 +22,15 @@ export function writeJsonRows(
   writer: ByteWriter,
   layout: RowLayout,
   { from, to, isFirst }: RowRange,
-  spans: SpanWriter | null,
+  tiles: TileWriter | null,
 ): number {
   const rows = new RowEncoder(layout, from, to)
-  const scope = to - from >= SPAN_ROWS ? (spans?.scopeOf(layout) ?? null) : null
+  const scope = to - from >= TILE_ROWS ? (tiles?.scopeOf(layout) ?? null) : null
   do {
     const skipped = isFirst && rows.nextRow === from ? 1 : 0
-    const span = scope === null ? to : rows.findSpan(rows.nextRow + skipped)
-    if (span === rows.nextRow) spans!.write(writer, rows, scope!)
-    else writer.copy(rows.encode(span, writer.room).subarray(skipped))
+    const tile = scope === null ? to : rows.findTile(rows.nextRow + skipped)
+    if (tile === rows.nextRow) tiles!.write(writer, rows, scope!)
+    else writer.copy(rows.encode(tile, writer.room).subarray(skipped))
     if (rows.refusedValue !== null) throw unsupportedValue(rows.refusedValue)
   } while (rows.nextRow < to && !writer.isFull)
   return rows.nextRow

@@ -10,7 +10,7 @@ import { may } from '../../auth/may.js'
 import { authorizerOf } from '../../auth/query-authorizer.js'
 import { type AnswerFormat, answerFormatOf } from '../answer-format.js'
 import { ARROW, encoderOf, openArrowEncoder } from '../encode/encoder-of.js'
-import { SpanWriter } from '../encode/span-writer.js'
+import { TileWriter } from '../encode/tile-writer.js'
 import type { Exchange } from '../exchange.js'
 import { limitRows } from '../limit-rows.js'
 import { EMPTY_BODY, QUERY_BYTES_MAX, readQueryBody } from '../read-query-body.js'
@@ -63,7 +63,7 @@ export async function answerQuery<P extends QueryParameters<unknown>>(
     const openEncoder = (first: IteratorResult<QueryEvent>) => {
       const format = formatFor(exchange, first)
       if (format === ARROW) return openArrowEncoder()
-      return encoderOf(format, parameters, new SpanWriter(context.spanCache, exchange))
+      return encoderOf(format, parameters, new TileWriter(context.tileCache, exchange))
     }
     await sendEvents(context, exchange, {
       events,

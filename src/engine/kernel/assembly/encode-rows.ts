@@ -130,10 +130,10 @@ function offsetAt(timeNs: i64): i32 {
 }
 
 /**
- * Returns the first row of the next span in `[row, to)`, or `to`. A span is `count` rows whose times, in the first column, are at equal
+ * Returns the first row of the next tile in `[row, to)`, or `to`. A tile is `count` rows whose times, in the first column, are at equal
  * steps. Its first time is a multiple of `count` steps. `count` is a power of two.
  */
-export function findSpan(row: usize, to: usize, count: usize): usize {
+export function findTile(row: usize, to: usize, count: usize): usize {
   const times = load<usize>(columns, 4)
   while (row + count <= to) {
     const step = stepAt(times, row)
@@ -152,10 +152,10 @@ function stepAt(times: usize, row: usize): i64 {
 }
 
 /**
- * Writes all the bits that the text of a span depends on, and returns their end: its first time and its step, and for each other column
+ * Writes all the bits that the text of a tile depends on, and returns their end: its first time and its step, and for each other column
  * the validity and the values. All columns have values of 8 bytes, and `count` is a multiple of 64.
  */
-export function writeSpanBits(row: usize, count: usize, at: usize): usize {
+export function writeTileBits(row: usize, count: usize, at: usize): usize {
   const times = load<usize>(columns, 4)
   store<i64>(at, load<i64>(times + (row << 3)))
   store<i64>(at, stepAt(times, row), 8)

@@ -1,34 +1,34 @@
-/** Writes the spans of one JSON response through the server's `SpanCache`. */
+/** Writes the tiles of one JSON response through the server's `TileCache`. */
 
 import { crc32 } from 'node:zlib'
-import { type RowEncoder, type RowLayout, SPAN_ROWS } from '../../../engine/index.js'
+import { type RowEncoder, type RowLayout, TILE_ROWS } from '../../../engine/index.js'
 import { deflateText } from '../gzip-member.js'
 import { type ByteWriter, PIECE_BYTES } from './byte-writer.js'
-import type { SpanCache, SpanText } from './span-cache.js'
+import type { TileCache, TileText } from './tile-cache.js'
 
-export interface SpanScope {
+export interface TileScope {
   readonly text: string
   readonly hash: number
 }
 
-/** A span of so many numbers has less text than a piece. */
+/** A tile of so many numbers has less text than a piece. */
 const COLUMN_COUNT_MAX = 24
 
-export class SpanWriter {
-  readonly #cache: SpanCache
+export class TileWriter {
+  readonly #cache: TileCache
   readonly #user: string
   readonly #isGzipWanted: boolean
-  #lastScope: SpanScope = { text: '', hash: 0 }
+  #lastScope: TileScope = { text: '', hash: 0 }
 
   /** Users share no entries, so that the speed or size of a response tells nothing about another user's rows. */
-  constructor(cache: SpanCache, recipient: { readonly user: string; readonly isGzipWanted: boolean }) {
+  constructor(cache: TileCache, recipient: { readonly user: string; readonly isGzipWanted: boolean }) {
     this.#cache = cache
     this.#user = recipient.user
     this.#isGzipWanted = recipient.isGzipWanted
   }
 
   /** Returns null unless the rows are a time and numbers. */
-  scopeOf({ columns, timeZone }: RowLayout): SpanScope | null {
+  scopeOf({ columns, timeZone }: RowLayout): TileScope | null {
     const [first] = columns
     if (first?.column.type !== 'time' || first.column.validity !== null || columns.length > COLUMN_COUNT_MAX)
       return null
@@ -43,10 +43,10 @@ export class SpanWriter {
     return this.#lastScope
   }
 
-  /** Writes the span at `rows.nextRow`, and moves on. */
-  write(writer: ByteWriter, rows: RowEncoder, scope: SpanScope): void {
-    const end = rows.nextRow + SPAN_ROWS
-    const { bits, hash } = rows.readSpan()
+  /** Writes the tile at `rows.nextRow`, and moves on. */
+  write(writer: ByteWriter, rows: RowEncoder, scope: TileScope): void {
+    const end = rows.nextRow + TILE_ROWS
+    const { bits, hash } = rows.readTile()
     const key = { scope: scope.text, bits, hash: hash ^ scope.hash }
     const kept = this.#cache.find(key)
     if (kept !== null) {
@@ -56,7 +56,7 @@ export class SpanWriter {
     }
     // Encoding overwrites the bits.
     const ownBits = this.#cache.admits(key) ? bits.slice() : null
-    let text: SpanText = rows.encode(end, PIECE_BYTES)
+    let text: TileText = rows.encode(end, PIECE_BYTES)
     if (ownBits !== null && rows.nextRow === end) {
       text = this.#isGzipWanted ? deflateText(text) : text.slice()
       this.#cache.add({ ...key, bits: ownBits }, text)
@@ -65,7 +65,7 @@ export class SpanWriter {
   }
 }
 
-function append(writer: ByteWriter, text: SpanText): void {
+function append(writer: ByteWriter, text: TileText): void {
   if ('block' in text) writer.leaveGap(text)
   else writer.copy(text)
 }

@@ -1,8 +1,8 @@
 import { gunzipSync } from 'node:zlib'
 import { expect, test, vi } from 'vitest'
 import { type AnswerShape, encoderOf } from '../../../../src/daemon/http/encode/encoder-of.js'
-import { SpanCache } from '../../../../src/daemon/http/encode/span-cache.js'
-import { SpanWriter } from '../../../../src/daemon/http/encode/span-writer.js'
+import { TileCache } from '../../../../src/daemon/http/encode/tile-cache.js'
+import { TileWriter } from '../../../../src/daemon/http/encode/tile-writer.js'
 import { GzipMember } from '../../../../src/daemon/http/gzip-member.js'
 import type { QueryEvent } from '../../../../src/engine/index.js'
 import { Random } from '../../../support/random.js'
@@ -17,10 +17,10 @@ interface Request extends Partial<AnswerShape> {
   readonly isGzipWanted?: boolean
 }
 
-function respond(cache: SpanCache | null, events: readonly QueryEvent[], request: Request = {}): string {
+function respond(cache: TileCache | null, events: readonly QueryEvent[], request: Request = {}): string {
   const { user = '', isGzipWanted = false } = request
   const shape = { epoch: 'ms', isPretty: false, isChunked: false, chunkSize: 10_000, ...request }
-  const encoder = encoderOf('application/json', shape, cache && new SpanWriter(cache, { user, isGzipWanted }))
+  const encoder = encoderOf('application/json', shape, cache && new TileWriter(cache, { user, isGzipWanted }))
   const pieces = [
     ...events.flatMap((event) => (encoder.isFinished ? [] : [...encoder.encode(event)])),
     ...encoder.end(),
@@ -44,7 +44,7 @@ function panelOf(first: number, count: number, seed = 0): QueryEvent[] {
   return [frameEvent(0, frameOf('m', { time, mean })), endOf(0)]
 }
 
-function countHits(cache: SpanCache, events: readonly QueryEvent[], request: Request = {}): number {
+function countHits(cache: TileCache, events: readonly QueryEvent[], request: Request = {}): number {
   const find = vi.spyOn(cache, 'find')
   expect(respond(cache, events, request)).toBe(respond(null, events, request))
   const hitCount = find.mock.results.filter(({ value }) => value !== null).length
@@ -55,7 +55,7 @@ function countHits(cache: SpanCache, events: readonly QueryEvent[], request: Req
 test.each([false, true])(
   'a panel gets entries on its second visit, and finds them as it slides (gzip: %s)',
   (isGzipWanted) => {
-    const cache = new SpanCache(2 ** 20, () => 0)
+    const cache = new TileCache(2 ** 20, () => 0)
     expect(countHits(cache, panelOf(100, 720), { isGzipWanted })).toBe(0)
     expect(cache.byteCount).toBe(0)
     expect(countHits(cache, panelOf(101, 720), { isGzipWanted })).toBe(0)
@@ -65,13 +65,13 @@ test.each([false, true])(
 )
 
 test('users share no entries', () => {
-  const cache = new SpanCache(2 ** 20, () => 0)
+  const cache = new TileCache(2 ** 20, () => 0)
   const hits = ['ann', 'ann', 'ann', 'bob'].map((user) => countHits(cache, panelOf(100, 720), { user }))
   expect(hits).toEqual([0, 0, 5, 0])
 })
 
 test('an entry needs the same bits and scope, not only the same hash', () => {
-  const cache = new SpanCache(2 ** 20, () => 0)
+  const cache = new TileCache(2 ** 20, () => 0)
   const key = { scope: 'a', bits: Uint8Array.of(1, 2), hash: 7 }
   cache.add(key, Uint8Array.of(3))
   expect(cache.find({ ...key, bits: Uint8Array.of(1, 2) })).toEqual(Uint8Array.of(3))
@@ -81,7 +81,7 @@ test('an entry needs the same bits and scope, not only the same hash', () => {
 
 test('a panel that is larger than the cache keeps its hits, and an abandoned one makes room', () => {
   let nowMs = 0
-  const cache = new SpanCache(100_000, () => nowMs)
+  const cache = new TileCache(100_000, () => nowMs)
   const visit = (seed: number) => {
     nowMs += 70_000
     return countHits(cache, panelOf(100, 4000, seed))
@@ -95,7 +95,7 @@ test('a panel that is larger than the cache keeps its hits, and an abandoned one
 
 test('no change of the rows or of the request makes a response differ from one without the cache', () => {
   const random = new Random(SEED)
-  const cache = new SpanCache(2 ** 22, () => 0)
+  const cache = new TileCache(2 ** 22, () => 0)
   const find = vi.spyOn(cache, 'find')
   const series = [0, 1].map(() => Array.from({ length: 700 }, (): number | null => random.pick([0, 0, 0, 1, 2 ** 40])))
   for (let step = 0; step < repetitions({ short: 300, long: 20_000 }); step++) {
@@ -128,7 +128,7 @@ test('no change of the rows or of the request makes a response differ from one w
 })
 
 test('a gzipped response of several pieces is one member', () => {
-  const cache = new SpanCache(2 ** 22, () => 0)
+  const cache = new TileCache(2 ** 22, () => 0)
   const hits = [0, 1, 2].map(() => countHits(cache, panelOf(100, 20_000), { isGzipWanted: true }))
   expect(hits[2]).toBeGreaterThan(140)
 })

@@ -1,27 +1,27 @@
 /**
- * Keeps the finished text of spans of rows, which dashboards ask for again and again. An entry is found by the bits of its times and
+ * Keeps the finished text of tiles of rows, which dashboards ask for again and again. An entry is found by the bits of its times and
  * values, and is used only if all of them are equal. So it cannot be stale, and no write has to tell the cache anything.
  *
- * A span gets an entry when it is seen the second time. A full cache refuses new entries, and drops those that were not used between two
+ * A tile gets an entry when it is seen the second time. A full cache refuses new entries, and drops those that were not used between two
  * sweeps. Evicting the least recently used entry would leave no hit at all for a dashboard that is larger than the cache.
  */
 
 import type { DeflatedText } from './byte-writer.js'
 
-export interface SpanKey {
+export interface TileKey {
   /** Everything else that the text depends on, and the user. */
   readonly scope: string
   readonly bits: Uint8Array
   readonly hash: number
 }
 
-/** A span is kept in the form that its response needs. */
-export type SpanText = Uint8Array | DeflatedText
+/** A tile is kept in the form that its response needs. */
+export type TileText = Uint8Array | DeflatedText
 
 interface Entry {
   readonly scope: string
   readonly bits: Uint8Array
-  readonly text: SpanText
+  readonly text: TileText
   readonly byteCount: number
   isUsed: boolean
 }
@@ -33,7 +33,7 @@ const BYTES_PER_SLOT = 256
 /** Longer than most intervals of refresh. */
 const SWEEP_INTERVAL_MS = 120_000
 
-export class SpanCache {
+export class TileCache {
   readonly #bytesMax: number
   readonly #nowMs: () => number
   readonly #entries = new Map<number, Entry>()
@@ -51,15 +51,15 @@ export class SpanCache {
     return this.#byteCount
   }
 
-  find({ scope, bits, hash }: SpanKey): SpanText | null {
+  find({ scope, bits, hash }: TileKey): TileText | null {
     const entry = this.#entries.get(hash)
     if (entry === undefined || entry.scope !== scope || Buffer.compare(entry.bits, bits) !== 0) return null
     entry.isUsed = true
     return entry.text
   }
 
-  /** Notes a visit of a span that `find` does not have. Returns whether the caller should `add` it. */
-  admits({ hash }: SpanKey): boolean {
+  /** Notes a visit of a tile that `find` does not have. Returns whether the caller should `add` it. */
+  admits({ hash }: TileKey): boolean {
     const slot = (hash >>> 0) % this.#seenHashes.length
     const wasSeen = this.#seenHashes[slot] === hash
     this.#seenHashes[slot] = hash
@@ -68,7 +68,7 @@ export class SpanCache {
   }
 
   /** The cache owns the bytes from now on. */
-  add({ scope, bits, hash }: SpanKey, text: SpanText): void {
+  add({ scope, bits, hash }: TileKey, text: TileText): void {
     const byteCount = ENTRY_BYTES + 2 * scope.length + bits.length + ('block' in text ? text.block : text).length
     this.#byteCount += byteCount - (this.#entries.get(hash)?.byteCount ?? 0)
     this.#entries.set(hash, { scope, bits, text, byteCount, isUsed: true })
