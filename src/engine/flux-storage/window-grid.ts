@@ -55,9 +55,9 @@ export class WindowGrid {
   readonly #aggregate: WindowAggregate
   readonly #window: Window
   readonly #range: TimeRange
-  /** With `createEmpty`: the start of each window, and its `_time`. */
-  #starts = new BigInt64Array(0)
-  #times = new BigInt64Array(0)
+  /** The start of each window, and its `_time`. Without `createEmpty`, they are those of the last rows, which the next series mostly has too. */
+  #starts: BigInt64Array = new BigInt64Array(0)
+  #times: BigInt64Array = new BigInt64Array(0)
 
   /** A rollup can make `window` longer than the script has asked. */
   constructor(aggregate: WindowAggregate, window: Window, range: TimeRange) {
@@ -95,9 +95,7 @@ export class WindowGrid {
     for (let from = 0, point = 0; from < count; from += PIECE_ROWS) {
       const to = Math.min(count, from + PIECE_ROWS)
       const rowCount = to - from
-      const times = createsEmpty
-        ? this.#times.subarray(from, to)
-        : points.times.subarray(from, to).map((startNs) => this.#timeOf(startNs, this.#endOf(startNs)))
+      const times = createsEmpty ? this.#times.subarray(from, to) : this.#timesOf(points.times.subarray(from, to))
       if (count === points.count) {
         yield { rowCount, times, columns: [sliceSeries(points, from, to).column], labels: origins?.slice(from, to) }
         continue
@@ -112,6 +110,15 @@ export class WindowGrid {
     }
   }
 
+  #timesOf(starts: BigInt64Array): BigInt64Array {
+    if (areEqual(starts, this.#starts)) return this.#times
+    const times = new BigInt64Array(starts.length)
+    for (let row = 0; row < times.length; row++) times[row] = this.#timeOf(starts[row], this.#endOf(starts[row]))
+    this.#starts = starts
+    this.#times = times
+    return times
+  }
+
   #endOf(startNs: bigint): bigint {
     const window = this.#window
     return 'intervalNs' in window && window.zoneOffset === null
@@ -124,4 +131,10 @@ export class WindowGrid {
       ? later(startNs, this.#range.startNs)
       : earlier(endNs, this.#range.endNs)
   }
+}
+
+function areEqual(a: BigInt64Array, b: BigInt64Array): boolean {
+  if (a.length !== b.length) return false
+  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false
+  return true
 }

@@ -28,10 +28,14 @@ export interface Transformation {
   /** Storage may leave out rows that cannot change the result. Unlike a pushdown, it does not replace the transformation. */
   readonly narrowing?: Operation | null
   /** Returns a stream with the same tables that takes less work, or null. See `rewrites.ts`. */
-  readonly rewrite?: (input: Stream, graph: StreamMaker, site: Site) => Stream | null
-  readonly form?: Form
+  readonly rewrite?: ((input: Stream, graph: StreamMaker, site: Site) => Stream | null) | undefined
+  readonly form?: Form | undefined
   /** The earlier calls whose work it does too. */
   readonly fusedSites?: readonly Site[]
+  /** It splits each stored series into windows that ascend, and each is complete when the next one begins. */
+  readonly makesWindowsInOrder?: boolean
+  /** It works on each table alone, and keeps its key. */
+  readonly keepsKeys?: boolean
   /** It only gives rows new labels or values. See `Tolerance`. */
   readonly keepsRows?: boolean
   /** With `keepsRows`: the columns from which it computes new values. */
@@ -69,6 +73,10 @@ export type Form =
   | { readonly kind: 'keep'; readonly columns: readonly string[] }
   | { readonly kind: 'keys'; readonly column: string }
   | { readonly kind: 'window'; readonly windows: Windows; readonly bounds: TimeRange; readonly createEmpty: boolean }
+  /** A table for each row of windows that storage has computed. */
+  | { readonly kind: 'split'; readonly windows: Windows; readonly bounds: TimeRange }
+  /** `duplicate` of a bound as `_time`. */
+  | { readonly kind: 'stamp'; readonly column: '_start' | '_stop' }
 
 export interface RowOrder {
   readonly columns: readonly string[]
@@ -82,13 +90,14 @@ export interface Reduction {
   readonly types: readonly ColumnType[]
   /** Null for a selector. */
   readonly resultType: ColumnType | 'same' | null
-  create(index: number): Reducer
+  create(index: number, type: ColumnType): Reducer
 }
 
+/** It has a state for each slot, such as a window. Slots are numbered from 0 on. */
 export interface Reducer {
-  add(chunk: Chunk, from: number, to: number): void
+  add(slot: number, chunk: Chunk, from: number, to: number): void
   /** The one value of an aggregate, or all cells of a selected row, or null if no row is selected. */
-  result(): readonly Cell[] | null
+  result(slot: number): readonly Cell[] | null
 }
 
 /** A call in the script. */

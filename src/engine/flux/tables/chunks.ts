@@ -1,7 +1,7 @@
 /** Reads, cuts and builds chunks. Inside a transformation a chunk may have any length: its driver cuts the output. */
 
 import { addToGroup } from '../../domain/collections/add-to-group.js'
-import type { Column } from '../../domain/columns/column.js'
+import { type Column, isValid } from '../../domain/columns/column.js'
 import { missingColumn } from '../../domain/columns/empty-column.js'
 import { takeValues } from '../../domain/columns/take-values.js'
 import { pieceRows } from '../../domain/work/steps.js'
@@ -10,6 +10,8 @@ import type { Cell, Chunk, Table } from '../table.js'
 import { cellId, tupleId } from './cell-index.js'
 import { cellBytes, cellOf, columnOf, constantColumn } from './cells.js'
 import { indexOf } from './schemas.js'
+
+export type TimeColumn = Pick<Column, 'validity'> & { readonly values: BigInt64Array }
 
 /** A chunk's own object, and its list of columns. */
 const CHUNK_BYTES = 64
@@ -104,15 +106,17 @@ export function keepRows(chunk: Chunk, isKept: (row: number) => boolean): Chunk 
 export function partitionRows(chunk: Chunk, indexes: readonly number[]): Iterable<number[]> {
   const only = indexes.length === 1 ? chunk.columns[indexes[0]] : null
   // The times of a table mostly ascend, and hashing them would take most of the work.
-  if (only?.type === 'time' && only.validity === null && isAscending(only.values, chunk.rowCount))
+  if (only?.type === 'time' && isAscending(only, chunk.rowCount))
     return new Array(chunk.rowCount).fill(0).map((_, row) => [row])
   const parts = new Map<Cell, number[]>()
   for (let row = 0; row < chunk.rowCount; row++) addToGroup(parts, rowId(chunk, indexes, row), row)
   return parts.values()
 }
 
-function isAscending(times: BigInt64Array, count: number): boolean {
-  for (let row = 1; row < count; row++) if (times[row] <= times[row - 1]) return false
+/** Whether each row has a time, which is later than the one before. */
+export function isAscending({ values, validity }: TimeColumn, rowCount: number): boolean {
+  for (let row = 0; row < rowCount; row++)
+    if (!isValid(validity, row) || (row > 0 && values[row] <= values[row - 1])) return false
   return true
 }
 

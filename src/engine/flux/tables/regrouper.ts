@@ -67,6 +67,8 @@ export class Regrouper {
   /** Successive chunks with the same columns share this object, so that a comparison is cheap. */
   #schema: Schema = []
   #known: { readonly constantsId: string; readonly groups: Map<Cell, Group> } | null = null
+  /** The table of the last chunk, if all its rows belong to one group. */
+  #last: { readonly table: Table; readonly group: Group } | null = null
   #state: 'in-order' | 'mixed' | 'streaming'
 
   constructor(memory: Memory, { mayStream = true, neededColumns = null }: RegrouperOptions = {}) {
@@ -81,8 +83,10 @@ export class Regrouper {
     return this.#share.heldBytes
   }
 
-  /** `isKey` chooses the columns of the new key. */
+  /** `isKey` chooses the columns of the new key, and must choose the same ones for each chunk of a table. */
   *add(chunk: Chunk, isKey = (column: TableColumn) => column.isKey): Pieces<Chunk> {
+    if (chunk.table === this.#last?.table) return yield* this.#holdWhole(chunk, this.#last.group, 0)
+    this.#last = null
     if (!haveSameColumns(chunk.table.schema, this.#schema)) this.#schema = chunk.table.schema
     const schema = this.#schema
     const { key } = chunk.table
@@ -90,11 +94,11 @@ export class Regrouper {
       isKey(column) ? keyColumn(column.name, column.type, key[i]) : dataColumn(column.name, column.type),
     )
     const varying = [...schema.keys()].filter((index) => keyedColumns[index].isKey && !schema[index].isKey)
-    const byteCount = chunkBytes(chunk) + tableBytes(chunk.table)
     if (varying.length === 0) {
-      if (this.#hold(this.#groupFor(keyedColumns), { chunk, schema, rows: null, byteCount })) yield* this.#passOn()
-      return yield null
+      this.#last = { table: chunk.table, group: this.#groupFor(keyedColumns) }
+      return yield* this.#holdWhole(chunk, this.#last.group, tableBytes(chunk.table))
     }
+    const byteCount = chunkBytes(chunk) + tableBytes(chunk.table)
     const known = this.#knownGroups(tupleId([...keyTuple(keyedColumns), ...varying.map((index) => schema[index].name)]))
     const rowBytes = ROW_NUMBER_BYTES + Math.ceil(byteCount / chunk.rowCount)
     let partCount = 0
@@ -142,6 +146,12 @@ export class Regrouper {
   #knownGroups(constantsId: string): Map<Cell, Group> {
     if (this.#known?.constantsId !== constantsId) this.#known = { constantsId, groups: new Map() }
     return this.#known.groups
+  }
+
+  *#holdWhole(chunk: Chunk, group: Group, moreBytes: number): Pieces<Chunk> {
+    const part = { chunk, schema: this.#schema, rows: null, byteCount: chunkBytes(chunk) + moreBytes }
+    if (this.#hold(group, part)) yield* this.#passOn()
+    yield null
   }
 
   /** Returns whether the held rows must be passed on now. */

@@ -3,7 +3,7 @@
  * gaps. Starts and ends never decrease. A window is empty if the clock skips it.
  */
 
-import { earlier, later, type TimeRange } from '../../domain/time-range.js'
+import { earlier, floorToInterval, later, type TimeRange } from '../../domain/time-range.js'
 import { addToClock, fromLocal, type Location, requireInterval, toLocal } from './calendar.js'
 import { approximateNs, type Duration } from './duration.js'
 
@@ -26,6 +26,8 @@ export class Windows {
   readonly #zeroNs: bigint
   readonly #everyNs: bigint
   readonly #periodNs: bigint
+  /** The start of the window 0, if all windows have the same length, and each ends where the next one starts. */
+  readonly #fixedZeroNs: bigint | null
 
   constructor(shape: WindowShape) {
     requireInterval(shape.every)
@@ -33,6 +35,9 @@ export class Windows {
     this.#zeroNs = addToClock(0n, shape.offset)
     this.#everyNs = approximateNs(shape.every)
     this.#periodNs = approximateNs(shape.period)
+    const { every, period, location } = shape
+    const isFixed = every.months === 0 && period.months === 0 && every.ns === period.ns && location.zone === null
+    this.#fixedZeroNs = isFixed ? fromLocal(this.#zeroNs, location) : null
   }
 
   at(index: bigint): TimeRange {
@@ -40,6 +45,11 @@ export class Windows {
   }
 
   cover(timeNs: bigint): Cover {
+    if (this.#fixedZeroNs !== null) {
+      const startNs = this.#fixedZeroNs + floorToInterval(timeNs - this.#fixedZeroNs, this.#everyNs)
+      const first = (startNs - this.#fixedZeroNs) / this.#everyNs
+      return { first, end: first + 1n, startNs, endNs: startNs + this.#everyNs }
+    }
     const first = this.#firstAfter(timeNs, true)
     const end = this.#firstAfter(timeNs, false)
     const startNs = later(this.#edge(first - 1n, true), this.#edge(end - 1n, false))

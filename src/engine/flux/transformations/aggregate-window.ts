@@ -1,19 +1,17 @@
 /**
  * `aggregateWindow` means: make a table for each window, apply `fn`, stamp the rows, and merge the windows again. If `fn` turns out to
- * add one plain aggregate, storage is offered the whole. If it declines, one transformation keeps a reducer for each window, and holds no rows.
+ * add one plain aggregate, storage is offered the whole. If it declines, one transformation keeps a small state for each window, and holds no rows.
  */
 
-import { intersects } from '../../domain/time-range.js'
 import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
 import { pieceRows } from '../../domain/work/steps.js'
 import { builtin, composed, evaluateText, streamValue } from '../declare/functions.js'
 import { bool, callback, column, duration, named, or, stream, tables, timeColumn } from '../declare/parameters.js'
 import { callFunction } from '../evaluate/evaluate.js'
 import { scalar } from '../evaluate/value.js'
-import { requireWithin } from '../limits.js'
 import type { Fold } from '../streams/folding.js'
 import { merging, perTable } from '../streams/operators.js'
-import type { Reducer, Reduction, Stream, Transformation } from '../streams/stream.js'
+import type { Reduction, Stream, Transformation } from '../streams/stream.js'
 import type { Cell } from '../table.js'
 import { compareCells } from '../tables/cells.js'
 import { chunkOf } from '../tables/chunks.js'
@@ -29,10 +27,13 @@ import {
   withKeyedColumns,
 } from '../tables/schemas.js'
 import type { Windows } from '../time/windows.js'
+import { isYieldDue } from '../work.js'
 import { bindReduction } from './aggregates.js'
 import { afterGroup, formOf } from './rewrites.js'
-import { cutWindow, isTiling, planWindows, WINDOW_SHAPE, windowRuns, windowTransformation } from './window.js'
+import { planWindows, WINDOW_SHAPE, windowTransformation } from './window.js'
 import { isSumLike, type WindowPlan, windowPushdown } from './window-pushdown.js'
+import { cutWindow, isTiling } from './window-runs.js'
+import { WindowSlots } from './window-slots.js'
 
 const PARAMETERS = {
   tables,
@@ -48,8 +49,8 @@ const MERGE_WINDOWS = `(if createEmpty then tables |> table.fill() else tables)
   |> duplicate(column: timeSrc, as: timeDst)
   |> window(every: inf, timeColumn: timeDst)`
 
-/** A reducer's closures and its entry in the map, and each cell that a selector keeps. */
-const REDUCER_BYTES = 600
+/** A window's state, its bounds and its entry in the map, and each cell that a selector keeps. */
+const SLOT_BYTES = 300
 const CELL_BYTES = 32
 
 export const WINDOW_AGGREGATES = {
@@ -91,7 +92,7 @@ export const WINDOW_AGGREGATES = {
   ),
 }
 
-/** Whether one reducer for each window gives what the separate transformations give. */
+/** Whether one state for each window gives what the separate transformations give. */
 function canFuse(reduction: Reduction, windows: Windows, input: Stream): boolean {
   if (isSumLike(reduction)) return true
   // `window(every: 1h) |> aggregateWindow(every: 1d, fn: max)` must merge the hours of a day first. So must overlapping windows
@@ -117,7 +118,7 @@ function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: 
   const tiedEnd = timeSource === '_start' && !isTiling(windows) ? windows.cover(bounds.startNs).end : null
   return (table, memory) => {
     const timeIndex = requireColumn(table, '_time', ['time'])
-    const { output: reduced, create, rowOf } = bindReduction(reduction, withBounds(table, bounds))
+    const { output: reduced, reducer, rowOf } = bindReduction(reduction, withBounds(table, bounds))
     const time = dataColumn('_time', 'time')
     const others = keyedColumnsOf(reduced).filter(({ name }) => name !== '_time')
     const output = isSumLike(reduction) ? tableOf([time, ...others]) : withKeyedColumns(reduced, [time])
@@ -126,27 +127,18 @@ function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: 
     )
     // As in Flux, the stamp stays in the key, so each window gets a table of its own.
     const isKeyedByStamp = isInKey(table, '_time') && !isSumLike(reduction)
-    const reducers = new Map<bigint, Reducer>()
-    const reducerAt = (index: bigint): Reducer => {
-      if (reducers.has(index)) return reducers.get(index)!
-      requireWithin('distinct', reducers.size)
-      memory.take(REDUCER_BYTES + CELL_BYTES * places.length)
-      return reducers.set(index, create()).get(index)!
-    }
+    const onSlot = () => memory.take(SLOT_BYTES + CELL_BYTES * places.length)
+    const windowSlots = new WindowSlots({ windows, bounds, reducer, addsRowsOutside: !isSumLike(reduction), onSlot })
+    const { slots } = windowSlots
     return {
-      *add(chunk) {
-        for (const { index, from, to, isInBounds } of windowRuns(chunk, timeIndex, windows, bounds)) {
-          if (isInBounds || !isSumLike(reduction)) reducerAt(index).add(chunk, from, to)
-          else if (intersects(windows.at(index), bounds)) reducerAt(index)
-          yield null
-        }
-      },
+      add: (chunk) => windowSlots.add(chunk, timeIndex),
       *end() {
         const rows: Cell[][] = []
-        const filled = yield* sortListInSteps([...reducers.keys()], compareCells)
+        let count = 0
+        const filled = yield* sortListInSteps([...slots.keys()], compareCells)
         const indexes = mergeIndexes(filled, createEmpty ? windows.within(bounds) : [])
         for (const index of tiedEnd === null ? indexes : filledFirst(indexes, filled, tiedEnd)) {
-          const cells = rowOf(reducers.get(index) ?? create())
+          const cells = rowOf(slots.get(index) ?? slots.size)
           const timeNs = cutWindow(windows.at(index), bounds)[timeSource === '_start' ? 'startNs' : 'endNs']
           if (cells !== null || createEmpty) {
             const row = places.map((place) => (place < 0 ? timeNs : (cells?.[place] ?? null)))
@@ -156,7 +148,8 @@ function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: 
               yield chunkOf(stamped, [row.toSpliced(places.indexOf(-1), 1)])
             }
           }
-          yield rows.length >= pieceRows(places.length) ? chunkOf(output, rows.splice(0)) : null
+          if (rows.length >= pieceRows(places.length)) yield chunkOf(output, rows.splice(0))
+          if (isYieldDue(count++)) yield null
         }
         if (rows.length > 0 || isSumLike(reduction)) yield chunkOf(output, rows)
       },

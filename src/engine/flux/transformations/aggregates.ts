@@ -70,36 +70,34 @@ export function summaryTable(table: Table, name: string, type: ColumnType): Tabl
 
 export interface BoundReduction {
   readonly output: Table
-  create(): Reducer
+  readonly reducer: Reducer
   /** Returns a cell for each column of `output`, or null without a row. */
-  rowOf(reducer: Reducer): readonly Cell[] | null
+  rowOf(slot: number): readonly Cell[] | null
 }
 
 export function bindReduction({ column, types, resultType, create }: Reduction, table: Table): BoundReduction {
   const index = requireColumn(table, column, types)
-  const output =
-    resultType === null
-      ? table
-      : summaryTable(table, column, resultType === 'same' ? table.schema[index].type : resultType)
+  const { type } = table.schema[index]
+  const output = resultType === null ? table : summaryTable(table, column, resultType === 'same' ? type : resultType)
+  const reducer = create(index, type)
   return {
     output,
-    create: () => create(index),
-    rowOf: (reducer) => (resultType === null ? reducer.result() : output.key.with(-1, reducer.result()![0])),
+    reducer,
+    rowOf: (slot) => (resultType === null ? reducer.result(slot) : output.key.with(-1, reducer.result(slot)![0])),
   }
 }
 
 function reducing(reduction: Reduction): Transformation {
   const { pushed, column } = reduction
   const reduce: Fold['start'] = (table) => {
-    const { output, create, rowOf } = bindReduction(reduction, table)
-    const reducer = create()
+    const { output, reducer, rowOf } = bindReduction(reduction, table)
     return {
       add(chunk) {
-        reducer.add(chunk, 0, chunk.rowCount)
+        reducer.add(0, chunk, 0, chunk.rowCount)
         return []
       },
       end() {
-        const row = rowOf(reducer)?.filter((_, index) => !output.schema[index].isKey)
+        const row = rowOf(0)?.filter((_, index) => !output.schema[index].isKey)
         return [chunkOf(output, row === undefined ? [] : [row])]
       },
     }
@@ -108,11 +106,12 @@ function reducing(reduction: Reduction): Transformation {
   const times = column === '_time' ? undefined : selectsRows ? 'passed' : 'dropped'
   const neededColumns = selectsRows ? null : [column]
   const foldGroups = afterGroup({ start: reduce, columns: [column], neededColumns }, { times })
-  const pushWindows = afterWindow(reduction, { start: perTable(reduce), times })
+  const pushWindows = afterWindow(reduction, { start: perTable(reduce), times, keepsKeys: true })
   return {
     start: perTable(reduce),
     reduction,
     times,
+    keepsKeys: true,
     rewrite: (...place) => foldGroups(...place) ?? pushWindows(...place),
     pushdown: pushed !== null && column === '_value' ? { kind: 'aggregate', function: pushed } : null,
   }

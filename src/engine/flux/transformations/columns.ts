@@ -75,7 +75,9 @@ export const COLUMN_FUNCTIONS = {
         ])
         return (chunk) => conform(chunk, output, new Map([[as, columnAt(chunk, index)]]))
       })
-      return moving(merging(copy), as === '_time' && column !== as ? 'dropped' : passesTimesUnless([column]))
+      const times = as === '_time' && column !== as ? 'dropped' : passesTimesUnless([column])
+      const isStamp = as === '_time' && (column === '_start' || column === '_stop')
+      return { ...moving(merging(copy), times), form: isStamp ? { kind: 'stamp', column } : undefined }
     },
   ),
   set: transformation('Sets a column to a string.', { key: string, value: string }, ({ key, value }) =>
@@ -107,9 +109,10 @@ export const COLUMN_FUNCTIONS = {
 
 export const setColumns = transformation('Sets a column for each property.', { o: record }, ({ o }) => setting(o))
 
-export const fillTables = transformation('Gives each empty table one row of nulls.', {}, () =>
-  keepingOrder(perChunk((table) => (chunk) => (chunk.rowCount > 0 ? chunk : chunkOf(table, [[]])))),
-)
+export const fillTables = transformation('Gives each empty table one row of nulls.', {}, () => ({
+  ...keepingOrder(perChunk((table) => (chunk) => (chunk.rowCount > 0 ? chunk : chunkOf(table, [[]])))),
+  keepsKeys: true,
+}))
 
 function requireOne(columns: unknown, fn: unknown): void {
   if ((columns === undefined) === (fn === undefined)) fail('requires exactly one of columns or fn')

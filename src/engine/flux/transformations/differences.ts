@@ -3,11 +3,13 @@
 import { composed, transformation } from '../declare/functions.js'
 import { columns, flag, tables, timeColumn, unit } from '../declare/parameters.js'
 import { keepingOrder, perTable } from '../streams/operators.js'
-import type { Table, TableColumn } from '../table.js'
+import type { Chunk, KeyedColumn, Table, TableColumn } from '../table.js'
 import { isNumeric, NUMERIC_TYPES } from '../tables/cells.js'
-import { indexOf, requireColumn } from '../tables/schemas.js'
-import { minus, plus } from './reducers.js'
-import { requireAscending, type Scan, scanRows, timeAt } from './scan-rows.js'
+import { columnAt, isAscending, keepRows, sliceChunk, type TimeColumn } from '../tables/chunks.js'
+import { dataColumn, indexOf, requireColumn } from '../tables/schemas.js'
+import { type ChangeOptions, changesOf, LastValue, type Rate } from './changes.js'
+import { plus } from './reducers.js'
+import { requireAscending, type Scan, scanRows, timeAt, withComputedColumns } from './scan-rows.js'
 
 type Numeric = number | bigint
 
@@ -16,21 +18,11 @@ const COUNTER = { columns, nonNegative: flag, initialZero: flag }
 export const DIFFERENCES = {
   difference: transformation('The change from the value before.', { ...COUNTER, keepFirst: flag }, (args) =>
     perTable((table) => {
-      let rowCount = 0
-      const scans = numericColumns(table, args.columns).map(({ name, type }): Scan => {
-        const zero = type === 'float' ? 0 : 0n
-        let last: Numeric | null = null
-        const next = (value: Numeric | null) => {
-          if (value === null) return null
-          const before = last
-          last = value
-          if (before === null) return args.keepFirst && args.initialZero ? zero : null
-          if (!(args.nonNegative && value < before)) return minus(value, before)
-          return args.initialZero && value >= 0 ? value : null
-        }
-        return { name, type: type === 'float' ? type : 'integer', next }
-      })
-      return scanRows(table, scans, () => rowCount++ > 0 || args.keepFirst)
+      const changed = numericColumns(table, args.columns).map(({ name, type }) =>
+        dataColumn(name, type === 'float' ? type : 'integer'),
+      )
+      const compare = comparing(table, changed, args)
+      return { add: (chunk) => [compare(chunk, null)] }
     }),
   ),
   derivative: transformation(
@@ -40,27 +32,17 @@ export const DIFFERENCES = {
       keepingOrder(
         perTable((table) => {
           const timeIndex = requireColumn(table, args.timeColumn, ['time'])
+          const changed = numericColumns(table, args.columns).map(({ name }) => dataColumn(name, 'float'))
+          const compare = comparing(table, changed, args)
           let beforeNs: bigint | null = null
-          let timeNs: bigint | null = null
-          const scans = numericColumns(table, args.columns).map(({ name }): Scan => {
-            let last: { value: Numeric; timeNs: bigint } | null = null
-            const next = (value: Numeric | null) => {
-              if (value === null || timeNs === beforeNs) return null
-              const before = last
-              last = { value, timeNs: timeNs! }
-              if (before === null) return null
-              const units = Number(last.timeNs - before.timeNs) / Number(args.unit)
-              if (args.nonNegative && value < before.value) return args.initialZero ? 0 : null
-              return Number(minus(value, before.value)) / units
-            }
-            return { name, type: 'float', next }
-          })
-          return scanRows(table, scans, (chunk, row) => {
-            beforeNs = timeNs
-            timeNs = timeAt(chunk, timeIndex, row)
-            requireAscending(beforeNs, timeNs)
-            return beforeNs !== null && timeNs !== beforeNs
-          })
+          return {
+            add(chunk) {
+              const rows = withoutRepeatedTimes(chunk, timeIndex, beforeNs)
+              const times = columnAt(rows, timeIndex).values as BigInt64Array
+              if (rows.rowCount > 0) beforeNs = times[rows.rowCount - 1]
+              return [compare(rows, { times, unitNs: Number(args.unit) })]
+            },
+          }
         }),
       ),
   ),
@@ -87,4 +69,35 @@ export function numericColumns(table: Table, names: readonly string[]): TableCol
   return [...new Set(names)]
     .filter((name) => indexOf(table, name) >= 0)
     .map((name) => table.schema[requireColumn(table, name, NUMERIC_TYPES)])
+}
+
+/** Returns the function that replaces these columns in each chunk of the table. */
+function comparing(table: Table, changed: readonly KeyedColumn[], options: ChangeOptions) {
+  const output = withComputedColumns(table, changed)
+  const lastValues = changed.map(() => new LastValue())
+  let skipsRow = !options.keepFirst
+  return (chunk: Chunk, rate: Rate | null): Chunk => {
+    const columns = [...chunk.columns]
+    for (const [i, { name }] of changed.entries()) {
+      const index = indexOf(table, name)
+      columns[index] = changesOf(columns[index]!, chunk.rowCount, lastValues[i], options, rate)
+    }
+    const from = skipsRow ? 1 : 0
+    skipsRow &&= chunk.rowCount === 0
+    return sliceChunk({ table: output, rowCount: chunk.rowCount, columns }, from, chunk.rowCount)
+  }
+}
+
+/** Fails unless the times ascend from `beforeNs` on. */
+function withoutRepeatedTimes(chunk: Chunk, timeIndex: number, beforeNs: bigint | null): Chunk {
+  const times = columnAt(chunk, timeIndex) as TimeColumn
+  const isLater = beforeNs === null || times.values[0] > beforeNs
+  if (isLater && isAscending(times, chunk.rowCount)) return chunk
+  return keepRows(chunk, (row) => {
+    const timeNs = timeAt(chunk, timeIndex, row)
+    requireAscending(beforeNs, timeNs)
+    const isNew = timeNs !== beforeNs
+    beforeNs = timeNs
+    return isNew
+  })
 }

@@ -29,7 +29,9 @@ export const filter = builtin(
         },
       }
     }
-    return streamValue(evaluation.addTransformation([input], { start, order: 'kept', times: timesInFilter(rest) }))
+    return streamValue(
+      evaluation.addTransformation([input], { start, order: 'kept', keepsKeys: true, times: timesInFilter(rest) }),
+    )
   },
 )
 

@@ -26,8 +26,9 @@ export const INTEGRALS = {
   integral: transformation(
     'The area under the values. `"linear"` extrapolates to the bounds.',
     { unit, column, timeColumn, interpolate: choice('', 'linear') },
-    (args) =>
-      perTable((table) => {
+    (args) => ({
+      keepsKeys: true,
+      start: perTable((table) => {
         const index = requireColumn(table, args.column, NUMERIC_TYPES)
         const timeIndex = requireColumn(table, args.timeColumn, ['time'])
         const [startNs, stopNs] = ['_start', '_stop'].map((name) => {
@@ -59,6 +60,7 @@ export const INTEGRALS = {
           },
         }
       }),
+    }),
   ),
   timeWeightedAvg: composed(
     'The integral between the bounds, divided by their distance.',

@@ -1,5 +1,6 @@
-/** The running states of aggregates and selectors. All but `count` skip nulls. */
+/** The running states of aggregates and selectors, in arrays with an element for each slot. All but `count` skip nulls. */
 
+import { type ColumnType, isValid } from '../../domain/columns/column.js'
 import type { Reducer } from '../streams/stream.js'
 import type { Cell, Chunk } from '../table.js'
 import { cellAt, rowAt } from '../tables/chunks.js'
@@ -10,7 +11,7 @@ const ZEROS = { float: 0, integer: 0n, unsigned: 0n, time: 0n, string: '', boole
 
 /** For two floats, or two integers. Integers wrap when they are stored in a column. */
 export const plus = (a: Numeric, b: Numeric): Numeric => (a as number) + (b as number)
-export const minus = (a: Numeric, b: Numeric): Numeric => (a as number) - (b as number)
+const minus = (a: Numeric, b: Numeric): Numeric => (a as number) - (b as number)
 
 export function eachValue(
   chunk: Chunk,
@@ -25,50 +26,77 @@ export function eachValue(
   }
 }
 
-/** `add` also gets the number of values so far, with the new one. Without values the result is null. */
+/** `add` also gets the number of the slot's values so far, with the new one. Without values the result is null. */
 function reducer(
   index: number,
-  add: (value: Numeric, count: number) => unknown,
-  result: (count: number) => Cell,
+  add: (slot: number, value: Numeric, count: number) => unknown,
+  result: (slot: number, count: number) => Cell,
 ): Reducer {
-  let count = 0
+  const counts: number[] = []
   return {
-    add: (chunk, from, to) => eachValue(chunk, index, (value) => add(value, ++count), from, to),
-    result: () => [count === 0 ? null : result(count)],
+    add(slot, chunk, from, to) {
+      let count = counts[slot] ?? 0
+      for (let row = from; row < to; row++) {
+        const cell = cellAt(chunk, index, row)
+        if (cell !== null) add(slot, cell as Numeric, ++count)
+      }
+      counts[slot] = count
+    },
+    result: (slot) => [counts[slot] > 0 ? result(slot, counts[slot]) : null],
   }
 }
 
 export function countReducer(): Reducer {
-  let count = 0
-  return { add: (_, from, to) => (count += to - from), result: () => [BigInt(count)] }
+  const counts: number[] = []
+  return {
+    add: (slot, _, from, to) => (counts[slot] = (counts[slot] ?? 0) + to - from),
+    result: (slot) => [BigInt(counts[slot] ?? 0)],
+  }
 }
 
-export function sumReducer(index: number): Reducer {
-  let sum: Numeric = 0
+export function sumReducer(index: number, type: ColumnType): Reducer {
+  // Only -0 leaves each float as it is.
+  if (type === 'float') return floatSumReducer(index, -0, (sum) => sum)
+  const sums: Numeric[] = []
   return reducer(
     index,
-    (value, count) => (sum = count === 1 ? value : plus(sum, value)),
-    () => sum,
+    (slot, value, count) => (sums[slot] = count === 1 ? value : plus(sums[slot], value)),
+    (slot) => sums[slot],
   )
 }
 
 export function meanReducer(index: number): Reducer {
-  let sum = 0
-  return reducer(
-    index,
-    (value) => (sum += Number(value)),
-    (count) => sum / count,
-  )
+  return floatSumReducer(index, 0, (sum, count) => sum / count)
+}
+
+function floatSumReducer(index: number, zero: number, result: (sum: number, count: number) => number): Reducer {
+  const sums: number[] = []
+  const counts: number[] = []
+  return {
+    add(slot, chunk, from, to) {
+      const { values, validity } = chunk.columns[index]!
+      let sum = sums[slot] ?? zero
+      let count = counts[slot] ?? 0
+      for (let row = from; row < to; row++) {
+        if (!isValid(validity, row)) continue
+        sum += Number(values[row])
+        count++
+      }
+      sums[slot] = sum
+      counts[slot] = count
+    },
+    result: (slot) => [counts[slot] > 0 ? result(sums[slot], counts[slot]) : null],
+  }
 }
 
 export function spreadReducer(index: number): Reducer {
-  let least: Numeric = 0
-  let greatest: Numeric = 0
-  const add = (value: Numeric, count: number) => {
-    if (count === 1 || value < least) least = value
-    if (count === 1 || value > greatest) greatest = value
+  const least: Numeric[] = []
+  const greatest: Numeric[] = []
+  const add = (slot: number, value: Numeric, count: number) => {
+    if (count === 1 || value < least[slot]) least[slot] = value
+    if (count === 1 || value > greatest[slot]) greatest[slot] = value
   }
-  return reducer(index, add, () => minus(greatest, least))
+  return reducer(index, add, (slot) => minus(greatest[slot], least[slot]))
 }
 
 /** Sums the squares and cubes of the distances from the mean, by Welford's algorithm. */
@@ -76,15 +104,16 @@ export function momentReducer(
   index: number,
   result: (count: number, squares: number, cubes: number) => number,
 ): Reducer {
-  let [mean, squares, cubes] = [0, 0, 0]
-  const add = (value: Numeric, count: number) => {
-    const distance = Number(value) - mean
+  const [means, squares, cubes]: number[][] = [[], [], []]
+  const add = (slot: number, value: Numeric, count: number) => {
+    if (count === 1) means[slot] = squares[slot] = cubes[slot] = 0
+    const distance = Number(value) - means[slot]
     const shift = distance / count
-    mean += shift
-    cubes += distance * shift * (count - 1) * shift * (count - 2) - 3 * shift * squares
-    squares += distance * (Number(value) - mean)
+    means[slot] += shift
+    cubes[slot] += distance * shift * (count - 1) * shift * (count - 2) - 3 * shift * squares[slot]
+    squares[slot] += distance * (Number(value) - means[slot])
   }
-  return reducer(index, add, (count) => result(count, squares, cubes))
+  return reducer(index, add, (slot, count) => result(count, squares[slot], cubes[slot]))
 }
 
 /** In Flux, `min`, `max` and `last` turn the nulls in the other columns of their row into zeros, and `first` keeps them. */
@@ -93,20 +122,21 @@ export function selectorReducer(
   isBetter: (value: Numeric, best: Numeric) => boolean,
   keepsNulls: boolean,
 ): Reducer {
-  let best: Numeric | null = null
-  let cells: Cell[] | null = null
+  const selected: Cell[][] = []
   return {
-    add(chunk, from, to) {
+    add(slot, chunk, from, to) {
+      let best = selected[slot]?.[index] ?? null
       let bestRow = -1
-      const visit = (value: Numeric, row: number) => {
-        if (best !== null && !isBetter(value, best)) return
-        best = value
+      for (let row = from; row < to; row++) {
+        const cell = cellAt(chunk, index, row)
+        if (cell === null || (best !== null && !isBetter(cell as Numeric, best as Numeric))) continue
+        best = cell
         bestRow = row
       }
-      eachValue(chunk, index, visit, from, to)
-      if (bestRow >= 0)
-        cells = rowAt(chunk, bestRow).map((cell, i) => cell ?? (keepsNulls ? null : ZEROS[chunk.table.schema[i].type]))
+      if (bestRow < 0) return
+      const { schema } = chunk.table
+      selected[slot] = rowAt(chunk, bestRow).map((cell, i) => cell ?? (keepsNulls ? null : ZEROS[schema[i].type]))
     },
-    result: () => cells,
+    result: (slot) => selected[slot] ?? null,
   }
 }

@@ -72,9 +72,15 @@ export function afterWindow(reduction: Reduction, reduce: Transformation): Rewri
     const order = operation.rules === 'storage' && points.source?.isInStorage ? 'kept' : undefined
     if (isSumLike(reduction)) {
       const pushed = graph.pushDown(points, operation)
-      return (
-        pushed && graph.addTransformation([pushed], { start: splitWindows(window), order, mixesBounds: true }, site)
-      )
+      const form = { kind: 'split', windows: window.windows, bounds: window.bounds } as const
+      const split: Transformation = {
+        start: splitWindows(form),
+        form,
+        order,
+        makesWindowsInOrder: true,
+        mixesBounds: true,
+      }
+      return pushed && graph.addTransformation([pushed], split, site)
     }
     if (order === undefined) return null
     const windows = graph.addTransformation([points], { ...input.transformation!, order }, input.site)

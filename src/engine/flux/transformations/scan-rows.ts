@@ -24,12 +24,7 @@ export function scanRows(
   scans: readonly Scan[],
   isKept?: (chunk: Chunk, row: number) => boolean,
 ): Operator {
-  for (const { name } of scans)
-    if (isInKey(table, name)) fail(`cannot change column "${name}", which is part of the group key`)
-  const output = withKeyedColumns(
-    table,
-    scans.map(({ name, type }) => dataColumn(name, type)),
-  )
+  const output = withComputedColumns(table, scans)
   const indexes = scans.map(({ name }) => indexOf(table, name))
   const replace = (rows: Chunk, cells: Cell[][]) =>
     conform(rows, output, new Map(scans.map(({ name, type }, i) => [name, columnOf(type, cells[i])])))
@@ -66,6 +61,16 @@ export function scanRows(
           ]
     },
   }
+}
+
+/** Replaces or adds columns outside the key. */
+export function withComputedColumns(table: Table, columns: readonly Pick<Scan, 'name' | 'type'>[]): Table {
+  for (const { name } of columns)
+    if (isInKey(table, name)) fail(`cannot change column "${name}", which is part of the group key`)
+  return withKeyedColumns(
+    table,
+    columns.map(({ name, type }) => dataColumn(name, type)),
+  )
 }
 
 export function timeAt(chunk: Chunk, index: number, row: number): bigint {

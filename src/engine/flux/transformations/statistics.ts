@@ -31,8 +31,11 @@ export const STATISTICS = {
   quantile: transformation(
     'A quantile. The t-digest keeps every value, so `compression` has no effect.',
     { q: between(float, 0, 1), ...QUANTILE },
-    ({ column, q, method }) =>
-      method === 'exact_selector' ? selectQuantile(column, q) : interpolateQuantile(column, q, method === 'exact_mean'),
+    ({ column, q, method }) => {
+      const isExact = method === 'exact_mean'
+      const start = method === 'exact_selector' ? selectQuantile(column, q) : interpolateQuantile(column, q, isExact)
+      return { start, keepsKeys: true }
+    },
   ),
   median: composed(
     'The quantile 0.5.',

@@ -1,22 +1,24 @@
 /** Offers storage an aggregate of windows, and makes the tables of `window` from its rows. */
 
 import type { Column } from '../../domain/columns/column.js'
-import type { TimeRange } from '../../domain/time-range.js'
+import { earlier, type TimeRange } from '../../domain/time-range.js'
 import { sliceColumn } from '../../query/operators/column-slice.js'
 import type { WindowAggregate } from '../storage-port.js'
-import { perTable } from '../streams/operators.js'
+import { perChunk, perTable } from '../streams/operators.js'
 import type { OperatorFactory, Reduction } from '../streams/stream.js'
-import { cellAt } from '../tables/chunks.js'
-import { indexOf, keyedColumnsOf, tableOf } from '../tables/schemas.js'
+import { cellAt, conform } from '../tables/chunks.js'
+import { dataColumn, indexOf, keyedColumnsOf, tableOf } from '../tables/schemas.js'
 import type { Windows } from '../time/windows.js'
-import { cutWindow, isTiling } from './window.js'
+import { isTiling, tablesOfWindows } from './window-runs.js'
+
+export type TimeSource = '_start' | '_stop'
 
 export interface WindowPlan {
   readonly windows: Windows
   readonly bounds: TimeRange
   readonly createEmpty: boolean
   readonly reduction: Reduction
-  readonly timeSource: '_start' | '_stop'
+  readonly timeSource: TimeSource
 }
 
 /**
@@ -54,26 +56,45 @@ export function splitWindows({ windows, bounds }: Pick<WindowPlan, 'windows' | '
     const [timeIndex, valueIndex] = [indexOf(table, '_time'), indexOf(table, '_value')]
     const output = tableOf(keyedColumnsOf(table).toSpliced(timeIndex, 1))
     const place = indexOf(output, '_value')
-    const [startIndex, stopIndex] = [indexOf(output, '_start'), indexOf(output, '_stop')]
     const noColumns: (Column | null)[] = output.schema.map(() => null)
-    let next: { readonly index: bigint; readonly startNs: bigint } | undefined
+    const tableFor = tablesOfWindows(output, bounds)
+    const windowAt = followWindows(windows)
     return {
       *add(chunk) {
         for (let row = 0; row < chunk.rowCount; row++) {
-          const timeNs = cellAt(chunk, timeIndex, row) as bigint
-          let range = next?.startNs === timeNs ? windows.at(next.index) : null
-          // The clock may skip the next window.
-          const isNext = range !== null && range.endNs > timeNs
-          const index = isNext ? next!.index : windows.cover(timeNs).first
-          range = cutWindow(isNext ? range! : windows.at(index), bounds)
-          next = { index: index + 1n, startNs: range.endNs }
-          const key = [...output.key]
-          key[startIndex] = range.startNs
-          key[stopIndex] = range.endNs
           const columns = noColumns.with(place, sliceColumn(chunk.columns[valueIndex]!, row, row + 1))
-          yield { table: { schema: output.schema, key }, rowCount: 1, columns }
+          yield { table: tableFor(windowAt(cellAt(chunk, timeIndex, row) as bigint)), rowCount: 1, columns }
         }
       },
     }
   })
+}
+
+/** Gives the rows of `splitWindows`, each with a bound of its window as the last column `_time`, in the table that they came in. */
+export function stampWindows({ windows, bounds }: Pick<WindowPlan, 'windows' | 'bounds'>, timeSource: TimeSource) {
+  return perChunk((table) => {
+    const timeIndex = indexOf(table, '_time')
+    const output = tableOf([...keyedColumnsOf(table).toSpliced(timeIndex, 1), dataColumn('_time', 'time')])
+    const windowAt = followWindows(windows)
+    return (chunk) => {
+      if (timeSource === '_start') return conform(chunk, output)
+      const values = new BigInt64Array(chunk.rowCount)
+      for (let row = 0; row < values.length; row++)
+        values[row] = earlier(windowAt(cellAt(chunk, timeIndex, row) as bigint).endNs, bounds.endNs)
+      return conform(chunk, output, new Map([['_time', { type: 'time', values, validity: null }]]))
+    }
+  })
+}
+
+/** Returns the function that finds the window of a time. It is fastest for the start of the next window. */
+function followWindows(windows: Windows): (timeNs: bigint) => TimeRange {
+  let index = 0n
+  let last: TimeRange | null = null
+  return (timeNs) => {
+    const next = last?.endNs === timeNs ? windows.at(++index) : null
+    // The clock may skip the next window.
+    if (next !== null && next.endNs > timeNs) return (last = next)
+    index = windows.cover(timeNs).first
+    return (last = windows.at(index))
+  }
 }

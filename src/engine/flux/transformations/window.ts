@@ -1,7 +1,7 @@
 /** `window` makes a table for each window. The windows are cut to the bounds of the stream, which `range` has set. */
 
 import { INT64_MAX } from '../../domain/integer-limits.js'
-import { intersection, isInside, later, type TimeRange } from '../../domain/time-range.js'
+import type { TimeRange } from '../../domain/time-range.js'
 import { transformation } from '../declare/functions.js'
 import { duration, flag, location, named, or, timeColumn } from '../declare/parameters.js'
 import type { ScriptState } from '../evaluate/value.js'
@@ -10,10 +10,12 @@ import { fail, ScriptError } from '../script-error.js'
 import { merging, perTable } from '../streams/operators.js'
 import type { Stream, Transformation } from '../streams/stream.js'
 import type { Chunk, Table } from '../table.js'
-import { cellAt, chunkOf, conform, sliceChunk } from '../tables/chunks.js'
+import { chunkOf, columnAt, conform, sliceChunk, type TimeColumn } from '../tables/chunks.js'
 import { boundColumns, requireColumn, withKeyedColumns } from '../tables/schemas.js'
 import { approximateNs } from '../time/duration.js'
 import { type WindowShape, Windows } from '../time/windows.js'
+import { joiningWindows } from './join-windows.js'
+import { isTiling, tablesOfWindows, windowRunAt } from './window-runs.js'
 
 export interface Windowing {
   /** Null for `every: inf`, which is one window. */
@@ -38,9 +40,11 @@ export const window = transformation(
   },
   (args, state, input) => {
     const windowing = planWindows(args, input, state)
-    const { windows } = windowing
     const made = windowTransformation(windowing, input, args)
-    return windows !== null && areDefault(args) ? { ...made, form: { kind: 'window', ...windowing, windows } } : made
+    const { windows, bounds } = windowing
+    if (!areDefault(args)) return made
+    if (windows === null) return { ...made, rewrite: joiningWindows(made, bounds, args.createEmpty) }
+    return { ...made, form: { kind: 'window', ...windowing, windows } }
   },
 )
 
@@ -73,10 +77,9 @@ export function windowTransformation(
 ): Transformation {
   const start = perTable((table) => {
     const timeIndex = requireColumn(table, columns.timeColumn, ['time'])
-    const tableFor = (range: TimeRange) =>
-      withKeyedColumns(table, boundColumns(cutWindow(range, bounds), columns.startColumn, columns.stopColumn))
-    if (windows === null)
-      return { add: (chunk) => (chunk.rowCount > 0 || createEmpty ? [conform(chunk, tableFor(bounds))] : []) }
+    const whole = withKeyedColumns(table, boundColumns(bounds, columns.startColumn, columns.stopColumn))
+    if (windows === null) return { add: (chunk) => (chunk.rowCount > 0 || createEmpty ? [conform(chunk, whole)] : []) }
+    const tableFor = tablesOfWindows(whole, bounds, columns.startColumn, columns.stopColumn)
     const unseen = (createEmpty ? windows.within(bounds) : [])[Symbol.iterator]()
     let next = unseen.next()
     let open: { readonly index: bigint; readonly table: Table } | undefined
@@ -87,10 +90,16 @@ export function windowTransformation(
     }
     return {
       *add(chunk) {
-        for (const { index, from, to } of windowRuns(chunk, timeIndex, windows, bounds)) {
-          yield* skipTo(index)
-          if (open?.index !== index) open = { index, table: tableFor(windows.at(index)) }
-          yield conform(sliceChunk(chunk, from, to), open.table)
+        const times = columnAt(chunk, timeIndex) as TimeColumn
+        const rows = conform(chunk, whole)
+        for (let from = 0; from < chunk.rowCount;) {
+          const { first, end, to } = windowRunAt(times, from, chunk.rowCount, windows, bounds)
+          for (let index = first; index < end; index++) {
+            if (!next.done) yield* skipTo(index)
+            if (open?.index !== index) open = { index, table: tableFor(windows.at(index)) }
+            yield { table: open.table, rowCount: to - from, columns: sliceChunk(rows, from, to).columns }
+          }
+          from = to
         }
       },
       end: () => skipTo(null),
@@ -99,41 +108,9 @@ export function windowTransformation(
   const isSorted = input.source?.isSortedByTime === true && areDefault(columns)
   // Then each window is complete when the next one begins, and no two have the same key.
   const isOneByOne = isSorted && windows !== null && isTiling(windows)
-  return { start: isOneByOne ? start : merging(start), mixesBounds: windows !== null }
+  return { start: isOneByOne ? start : merging(start), makesWindowsInOrder: isOneByOne, mixesBounds: windows !== null }
 }
 
 function areDefault({ timeColumn, startColumn, stopColumn }: typeof DEFAULT_COLUMNS): boolean {
   return timeColumn === '_time' && startColumn === '_start' && stopColumn === '_stop'
-}
-
-/** Each time is in exactly one window. */
-export function isTiling({ shape: { every, period } }: Windows): boolean {
-  return every.ns === period.ns && every.months === period.months
-}
-
-export function cutWindow(range: TimeRange, bounds: TimeRange): TimeRange {
-  const { startNs, endNs } = intersection(range, bounds)
-  return { startNs, endNs: later(startNs, endNs) }
-}
-
-/** Yields each run of rows `[from, to)` with each window that contains it. Rows without a time are in no window. */
-export function* windowRuns(
-  chunk: Chunk,
-  timeIndex: number,
-  windows: Windows,
-  bounds: TimeRange,
-): Generator<{ index: bigint; isInBounds: boolean; from: number; to: number }> {
-  for (let from = 0, to = 1; from < chunk.rowCount; from = to++) {
-    const timeNs = cellAt(chunk, timeIndex, from) as bigint | null
-    if (timeNs === null) continue
-    const cover = windows.cover(timeNs)
-    const isInBounds = isInside(bounds, timeNs)
-    if (isInBounds) to = endOfRun(chunk, timeIndex, to, intersection(cover, bounds))
-    for (let index = cover.first; index < cover.end; index++) yield { index, isInBounds, from, to }
-  }
-}
-
-function endOfRun(chunk: Chunk, timeIndex: number, row: number, cover: TimeRange): number {
-  while (row < chunk.rowCount && isInside(cover, (cellAt(chunk, timeIndex, row) as bigint | null) ?? cover.endNs)) row++
-  return row
 }
