@@ -84,7 +84,8 @@ export class RowEncoder implements CellSource {
   /** Returns the text of the rows from `nextRow` up to `to`. It stops after the row that reaches `byteCount` bytes, which is at least 1. */
   encode(to: number, byteCount: number): Uint8Array {
     const kernel = this.#kernel
-    const [from, start] = [this.#from, this.#end]
+    const from = this.#from
+    const start = this.#end
     kernel.reserve(start + byteCount + this.#rowBytesMax)
     kernel.source = this
     const limit = start + byteCount
@@ -92,7 +93,7 @@ export class RowEncoder implements CellSource {
     this.nextRow =
       from + kernel.exports.encodeRows(row, to - from, this.#prefix, this.#prefixLength, start, limit, RESULT)
     kernel.source = null
-    return new Uint8Array(kernel.bytes.buffer, start, kernel.words[RESULT / 4] - start)
+    return new Uint8Array(kernel.buffer, start, kernel.words[RESULT / 4] - start)
   }
 
   /**
@@ -109,7 +110,7 @@ export class RowEncoder implements CellSource {
     const start = this.#end
     kernel.reserve(start + 9 * TILE_ROWS * this.#layout.columns.length)
     const length = kernel.exports.writeTileBits(this.nextRow - this.#from, TILE_ROWS, start) - start
-    return { bits: new Uint8Array(kernel.bytes.buffer, start, length), hash: kernel.exports.hashBytes(start, length) }
+    return { bits: new Uint8Array(kernel.buffer, start, length), hash: kernel.exports.hashBytes(start, length) }
   }
 
   writeOtherCell(at: number, columnIndex: number, row: number): number {

@@ -11,6 +11,7 @@ const MEMORY_PAGE_BYTES = 65_536
 
 export class TextKernel {
   readonly exports: Kernel
+  buffer!: ArrayBuffer
   bytes!: Buffer
   words!: Uint32Array
   integers!: BigInt64Array
@@ -38,6 +39,7 @@ export class TextKernel {
 
   #view(): void {
     const { buffer } = this.exports.memory
+    this.buffer = buffer
     this.bytes = Buffer.from(buffer)
     this.words = new Uint32Array(buffer)
     this.integers = new BigInt64Array(buffer)
@@ -45,11 +47,11 @@ export class TextKernel {
   }
 }
 
-let current: TextKernel | null = null
+let current = new TextKernel()
 
 /** A memory cannot shrink. So after a row of many megabytes, the next caller gets a new instance. */
 export function textKernel(): TextKernel {
-  if (current === null || current.hasGrown) current = new TextKernel()
+  if (current.hasGrown) current = new TextKernel()
   return current
 }
 
