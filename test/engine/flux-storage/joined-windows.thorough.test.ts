@@ -28,7 +28,7 @@ const window = fc
   )
   .map((parts) => `window(every: ${parts.join('')})`)
 const steps = pick(
-  ...['count', 'sum', 'mean', 'max', 'first', 'stddev', 'median', 'integral'].map((name) => `${name}()`),
+  ...['count', 'sum', 'mean', 'min', 'max', 'first', 'last', 'stddev', 'median', 'integral'].map((name) => `${name}()`),
   'quantile(q: 0.9, method: "exact_selector")',
   'filter(fn: (r) => r._value > 0)',
   'filter(fn: (r) => r._time > r._start, onEmpty: "keep") |> mean()',

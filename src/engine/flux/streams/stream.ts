@@ -49,9 +49,9 @@ export interface Transformation {
   readonly reduction?: Reduction
   /**
    * By default, its tables are sorted by key, and with `kept` they follow the input. With `own` it needs no sort, and takes the tables of a
-   * `late` transformation unsorted. Those are sorted for any other reader.
+   * `late` transformation unsorted. Those are sorted for any other reader. With `sorted`, its own operator sorts them.
    */
-  readonly order?: 'kept' | 'late' | 'own' | undefined
+  readonly order?: 'kept' | 'late' | 'own' | 'sorted' | undefined
 }
 
 /** The methods of `Graph` that a rewrite may call. */

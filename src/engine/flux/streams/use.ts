@@ -22,7 +22,7 @@ export function inputUse(transformation: Transformation, { columns, needsTimes, 
   return {
     columns: isTraced ? [...new Set([...columns, ...calculatesWith])] : null,
     needsTimes: times === undefined || (times === 'passed' && needsTimes),
-    takesUnsorted: order === 'own' || (order !== undefined && takesUnsorted === true),
+    takesUnsorted: order === 'own' || ((order === 'kept' || order === 'late') && takesUnsorted === true),
   }
 }
 

@@ -21,6 +21,12 @@ export interface Cover extends TimeRange {
   readonly end: bigint
 }
 
+/** Windows that are cut to the bounds of a stream. */
+export interface BoundedWindows {
+  readonly windows: Windows
+  readonly bounds: TimeRange
+}
+
 export class Windows {
   readonly shape: WindowShape
   readonly #zeroNs: bigint

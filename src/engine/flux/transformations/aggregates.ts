@@ -106,12 +106,10 @@ function reducing(reduction: Reduction): Transformation {
   const times = column === '_time' ? undefined : selectsRows ? 'passed' : 'dropped'
   const neededColumns = selectsRows ? null : [column]
   const foldGroups = afterGroup({ start: reduce, columns: [column], neededColumns }, { times })
-  const pushWindows = afterWindow(reduction, { start: perTable(reduce), times, keepsKeys: true })
+  const plain: Transformation = { start: perTable(reduce), reduction, times, keepsKeys: true }
+  const pushWindows = afterWindow(reduction, plain)
   return {
-    start: perTable(reduce),
-    reduction,
-    times,
-    keepsKeys: true,
+    ...plain,
     rewrite: (...place) => foldGroups(...place) ?? pushWindows(...place),
     pushdown: pushed !== null && column === '_value' ? { kind: 'aggregate', function: pushed } : null,
   }

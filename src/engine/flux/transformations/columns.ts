@@ -77,7 +77,7 @@ export const COLUMN_FUNCTIONS = {
       })
       const times = as === '_time' && column !== as ? 'dropped' : passesTimesUnless([column])
       const isStamp = as === '_time' && (column === '_start' || column === '_stop')
-      return { ...moving(merging(copy), times), form: isStamp ? { kind: 'stamp', column } : undefined }
+      return { ...moving(merging(copy), times), order: 'sorted', form: isStamp ? { kind: 'stamp', column } : undefined }
     },
   ),
   set: transformation('Sets a column to a string.', { key: string, value: string }, ({ key, value }) =>

@@ -3,9 +3,8 @@
  * other in the order of time. They are then joined as they come, and the steps in between need not sort their tables.
  */
 
-import type { TimeRange } from '../../domain/time-range.js'
 import { keepingOrder, merging } from '../streams/operators.js'
-import type { Operator, Stream, StreamMaker, Transformation } from '../streams/stream.js'
+import type { Operator, Site, Stream, StreamMaker, Transformation } from '../streams/stream.js'
 import type { Table } from '../table.js'
 import { columnAt, conform } from '../tables/chunks.js'
 import {
@@ -17,28 +16,34 @@ import {
   withKeyedColumns,
 } from '../tables/schemas.js'
 import { formOf } from './rewrites.js'
-import { stampWindows, type TimeSource } from './window-pushdown.js'
+import { stampWindows, type TimeSource, type WindowPlan, windowPushdown } from './window-pushdown.js'
+
+type WholeRange = Pick<WindowPlan, 'bounds' | 'createEmpty'>
 
 /** `merge` is the `window(every: inf)` itself. */
-export function joiningWindows(
-  merge: Transformation,
-  bounds: TimeRange,
-  keepsEmpty: boolean,
-): Transformation['rewrite'] {
+export function joiningWindows(merge: Transformation, range: WholeRange): Transformation['rewrite'] {
   return (input, graph, site) => {
     const timeSource = formOf(input, 'stamp')?.column ?? null
     const windowed = timeSource === null ? input : input.inputs[0]
-    const split = formOf(windowed, 'split')
-    // Storage has computed a row for each window, so no table of a window is needed.
-    if (split !== null && timeSource !== null) {
-      const stamp = { ...keepingOrder(stampWindows(split, timeSource)), fusedSites: [windowed.site] }
-      return graph.addTransformation([graph.addTransformation(windowed.inputs, stamp, input.site)], merge, site)
-    }
+    const stamped = timeSource && stampInStorage(windowed, timeSource, graph, input.site)
+    if (stamped !== null) return graph.addTransformation([stamped], merge, site)
     const unsorted = withoutSorts(windowed, graph)
-    const start = merging(() => joinWindows(timeSource, bounds, keepsEmpty))
+    const start = merging(() => joinWindows(timeSource, range))
     const fusedSites = timeSource === null ? [] : [input.site]
     return unsorted && graph.addTransformation([unsorted], { ...merge, start, fusedSites }, site)
   }
+}
+
+/** If storage computes a row for each window, no table of a window is needed. */
+function stampInStorage(reduced: Stream, timeSource: TimeSource, graph: StreamMaker, site: Site): Stream | null {
+  const split = formOf(reduced, 'split')
+  const stamp = split && { ...keepingOrder(stampWindows(split, timeSource)), fusedSites: [reduced.site] }
+  if (stamp !== null) return graph.addTransformation(reduced.inputs, stamp, site)
+  const [windowed, reduction] = [reduced.inputs[0], reduced.transformation?.reduction]
+  const window =
+    reduction?.resultType === null && windowed.transformation?.makesWindowsInOrder && formOf(windowed, 'window')
+  const operation = window && windowPushdown({ ...window, reduction, timeSource, createEmpty: false })
+  return operation ? graph.pushDown(windowed.inputs[0], operation) : null
 }
 
 /** Builds the steps from `window` on again. Returns null if one of them can change the keys, or mix the windows. */
@@ -53,7 +58,7 @@ function withoutSorts(stream: Stream, graph: StreamMaker): Stream | null {
 }
 
 /** With a `timeSource`, each row gets that bound of its window as `_time`. */
-function joinWindows(timeSource: TimeSource | null, bounds: TimeRange, keepsEmpty: boolean): Operator {
+function joinWindows(timeSource: TimeSource | null, { bounds, createEmpty }: WholeRange): Operator {
   const changed = [...(timeSource === null ? [] : [dataColumn('_time', 'time')]), ...boundColumns(bounds)]
   let series: { readonly first: Table; readonly output: Table } | undefined
   return {
@@ -63,7 +68,7 @@ function joinWindows(timeSource: TimeSource | null, bounds: TimeRange, keepsEmpt
         requireColumn(series.output, '_time', ['time'])
       }
       const times = columnAt(chunk, indexOf(chunk.table, timeSource ?? '_time'))
-      return chunk.rowCount > 0 || keepsEmpty ? [conform(chunk, series.output, new Map([['_time', times]]))] : []
+      return chunk.rowCount > 0 || createEmpty ? [conform(chunk, series.output, new Map([['_time', times]]))] : []
     },
   }
 }

@@ -13,14 +13,8 @@ const ZEROS = { float: 0, integer: 0n, unsigned: 0n, time: 0n, string: '', boole
 export const plus = (a: Numeric, b: Numeric): Numeric => (a as number) + (b as number)
 const minus = (a: Numeric, b: Numeric): Numeric => (a as number) - (b as number)
 
-export function eachValue(
-  chunk: Chunk,
-  index: number,
-  visit: (value: Numeric, row: number) => void,
-  from = 0,
-  to = chunk.rowCount,
-): void {
-  for (let row = from; row < to; row++) {
+export function eachValue(chunk: Chunk, index: number, visit: (value: Numeric, row: number) => void): void {
+  for (let row = 0; row < chunk.rowCount; row++) {
     const cell = cellAt(chunk, index, row)
     if (cell !== null) visit(cell as Numeric, row)
   }

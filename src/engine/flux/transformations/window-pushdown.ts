@@ -8,14 +8,12 @@ import { perChunk, perTable } from '../streams/operators.js'
 import type { OperatorFactory, Reduction } from '../streams/stream.js'
 import { cellAt, conform } from '../tables/chunks.js'
 import { dataColumn, indexOf, keyedColumnsOf, tableOf } from '../tables/schemas.js'
-import type { Windows } from '../time/windows.js'
+import type { BoundedWindows, Windows } from '../time/windows.js'
 import { isTiling, tablesOfWindows } from './window-runs.js'
 
 export type TimeSource = '_start' | '_stop'
 
-export interface WindowPlan {
-  readonly windows: Windows
-  readonly bounds: TimeRange
+export interface WindowPlan extends BoundedWindows {
   readonly createEmpty: boolean
   readonly reduction: Reduction
   readonly timeSource: TimeSource
@@ -51,7 +49,7 @@ export function windowPushdown({ windows, reduction, createEmpty, timeSource }: 
  * Each row has the start of its window as `_time`, and becomes a table with the bounds of that window.
  * The other columns keep their order.
  */
-export function splitWindows({ windows, bounds }: Pick<WindowPlan, 'windows' | 'bounds'>): OperatorFactory {
+export function splitWindows({ windows, bounds }: BoundedWindows): OperatorFactory {
   return perTable((table) => {
     const [timeIndex, valueIndex] = [indexOf(table, '_time'), indexOf(table, '_value')]
     const output = tableOf(keyedColumnsOf(table).toSpliced(timeIndex, 1))
@@ -71,7 +69,7 @@ export function splitWindows({ windows, bounds }: Pick<WindowPlan, 'windows' | '
 }
 
 /** Gives the rows of `splitWindows`, each with a bound of its window as the last column `_time`, in the table that they came in. */
-export function stampWindows({ windows, bounds }: Pick<WindowPlan, 'windows' | 'bounds'>, timeSource: TimeSource) {
+export function stampWindows({ windows, bounds }: BoundedWindows, timeSource: TimeSource) {
   return perChunk((table) => {
     const timeIndex = indexOf(table, '_time')
     const output = tableOf([...keyedColumnsOf(table).toSpliced(timeIndex, 1), dataColumn('_time', 'time')])

@@ -5,7 +5,7 @@ import { intersection, isInside, later, type TimeRange } from '../../domain/time
 import type { Table } from '../table.js'
 import type { TimeColumn } from '../tables/chunks.js'
 import { indexOf } from '../tables/schemas.js'
-import type { Cover, Windows } from '../time/windows.js'
+import type { BoundedWindows, Cover, Windows } from '../time/windows.js'
 
 /** Successive rows that are in the same windows. Inside the bounds, its range is cut to them. */
 export interface WindowRun extends Cover {
@@ -25,13 +25,8 @@ export function cutWindow(range: TimeRange, bounds: TimeRange): TimeRange {
 }
 
 /** Returns the run that begins at the row `from`. Rows without a time are in no window. */
-export function windowRunAt(
-  times: TimeColumn,
-  from: number,
-  rowCount: number,
-  windows: Windows,
-  bounds: TimeRange,
-): WindowRun {
+export function windowRunAt(times: TimeColumn, from: number, rowCount: number, plan: BoundedWindows): WindowRun {
+  const { windows, bounds } = plan
   if (!isValid(times.validity, from))
     return { first: 0n, end: 0n, startNs: 0n, endNs: 0n, isInBounds: false, to: from + 1 }
   const timeNs = times.values[from]

@@ -10,10 +10,10 @@ import { requireWithin } from '../limits.js'
 import type { Reducer } from '../streams/stream.js'
 import type { Chunk } from '../table.js'
 import { columnAt, type TimeColumn } from '../tables/chunks.js'
-import type { WindowPlan } from './window-pushdown.js'
+import type { BoundedWindows } from '../time/windows.js'
 import { endOfRun, type WindowRun, windowRunAt } from './window-runs.js'
 
-export interface SlotOptions extends Pick<WindowPlan, 'windows' | 'bounds'> {
+export interface SlotOptions extends BoundedWindows {
   readonly reducer: Reducer
   /** Otherwise a row outside the bounds only makes its windows exist, if they overlap the bounds. */
   readonly addsRowsOutside: boolean
@@ -46,7 +46,7 @@ export class WindowSlots {
     const times = columnAt(chunk, timeIndex) as TimeColumn
     let work = 0
     for (let from = this.#follow(chunk, times, 0); from < chunk.rowCount;) {
-      const run = windowRunAt(times, from, chunk.rowCount, windows, bounds)
+      const run = windowRunAt(times, from, chunk.rowCount, this.#options)
       for (let index = run.first; index < run.end; index++) {
         if (run.isInBounds || addsRowsOutside) reducer.add(this.#slotOf(index), chunk, from, run.to)
         else if (intersects(windows.at(index), bounds)) this.#slotOf(index)

@@ -41,9 +41,9 @@ export const window = transformation(
   (args, state, input) => {
     const windowing = planWindows(args, input, state)
     const made = windowTransformation(windowing, input, args)
-    const { windows, bounds } = windowing
+    const { windows } = windowing
     if (!areDefault(args)) return made
-    if (windows === null) return { ...made, rewrite: joiningWindows(made, bounds, args.createEmpty) }
+    if (windows === null) return { ...made, rewrite: joiningWindows(made, windowing) }
     return { ...made, form: { kind: 'window', ...windowing, windows } }
   },
 )
@@ -93,7 +93,7 @@ export function windowTransformation(
         const times = columnAt(chunk, timeIndex) as TimeColumn
         const rows = conform(chunk, whole)
         for (let from = 0; from < chunk.rowCount;) {
-          const { first, end, to } = windowRunAt(times, from, chunk.rowCount, windows, bounds)
+          const { first, end, to } = windowRunAt(times, from, chunk.rowCount, { windows, bounds })
           for (let index = first; index < end; index++) {
             if (!next.done) yield* skipTo(index)
             if (open?.index !== index) open = { index, table: tableFor(windows.at(index)) }
@@ -108,7 +108,8 @@ export function windowTransformation(
   const isSorted = input.source?.isSortedByTime === true && areDefault(columns)
   // Then each window is complete when the next one begins, and no two have the same key.
   const isOneByOne = isSorted && windows !== null && isTiling(windows)
-  return { start: isOneByOne ? start : merging(start), makesWindowsInOrder: isOneByOne, mixesBounds: windows !== null }
+  if (isOneByOne) return { start, makesWindowsInOrder: true, mixesBounds: true }
+  return { start: merging(start), order: 'sorted', mixesBounds: windows !== null }
 }
 
 function areDefault({ timeColumn, startColumn, stopColumn }: typeof DEFAULT_COLUMNS): boolean {
