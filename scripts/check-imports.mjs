@@ -21,7 +21,7 @@ const STAGES = {
   parquet: ['duckdb', 'kernel', 'metadata', 'registry'],
   compaction: ['registry'],
   tier: ['registry'],
-  query: ['influxql', 'metadata'],
+  query: ['kernel', 'influxql', 'metadata'],
   flux: ['kernel', 'query'],
   'flux-storage': ['influxql', 'metadata', 'query', 'flux'],
   storage: [

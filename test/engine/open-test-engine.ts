@@ -39,6 +39,9 @@ export const BY_SQL = {
   sparseFieldsMin: Number.POSITIVE_INFINITY,
 }
 
+/** Limits with which even a few rows get kept buckets. */
+export const KEEP_ALL = { keptRowsMin: 0, keptSeriesRowsMin: 0 }
+
 /** Limits with which the block reader takes single pages wherever a file has them. */
 export const BY_PAGES = { pagedShareMax: Number.POSITIVE_INFINITY, boughtShareMax: 0 }
 
@@ -87,7 +90,7 @@ export async function openAt(dataDir: string, options: Partial<EngineOptions>, o
     write: (lines, database = 'db', retentionPolicy = '') => write(engine, lines, database, retentionPolicy),
     ask: (text, database = 'db', limits = {}) => {
       const request = queryRequestOf(text, database)
-      return ask(engine, { ...request, limits: { ...request.limits, ...limits } })
+      return askEngine(engine, { ...request, limits: { ...request.limits, ...limits } })
     },
     reopen: async (more) => {
       await engine.close()
@@ -134,7 +137,7 @@ export function queryRequestOf(text: string, database: string): QueryRequest {
   }
 }
 
-async function ask(engine: Engine, request: QueryRequest): Promise<string[]> {
+export async function askEngine(engine: Engine, request: QueryRequest): Promise<string[]> {
   const rows: string[] = []
   const events = engine.query(request)
   for await (const event of events) {

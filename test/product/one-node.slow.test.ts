@@ -27,6 +27,7 @@ test('after any history, every reader of one node agrees with the model', timeou
     'blocks',
     'ends',
     'first-rows',
+    'kept',
     'kernel',
     'peaks',
     'sparse',

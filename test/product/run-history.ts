@@ -17,6 +17,7 @@ import { expire, lose } from './steps/lose-rows.js'
 import { backfill, backUp, exportAndImport, restore, tier } from './steps/move-rows.js'
 import { askQuestions, readAll, settleViews } from './steps/read-rows.js'
 import { Recovery } from './steps/recover.js'
+import { refreshPanels } from './steps/refresh-panels.js'
 import { dropRepair, repair, undoRepair } from './steps/repair-rows.js'
 import { adoptRollup, createRollup } from './steps/roll-up.js'
 import { askInFlux, copyWithTo } from './steps/use-flux.js'
@@ -47,6 +48,7 @@ export async function runHistory(world: World, history: History, done = new Set<
       if (run.model.db.hasKeptRows) run.model.db.computeViews()
       const violations = run.site.violations?.() ?? []
       if (violations.length > 0) throw new Error(`the product's own checks fail:\n${violations.join('\n')}`)
+      await refreshPanels(run)
       await recovery.follow(step)
     }
     await run.rest()

@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { assert, HyperbyteError } from '../domain/errors.js'
+import { HyperbyteError } from '../domain/errors.js'
 
 /** The part of the platform's interface that is needed here. */
 declare const WebAssembly: {
@@ -76,6 +76,15 @@ export interface Kernel {
   fillSteps(target: number, count: number, first: bigint, step: bigint): void
   widen(values: number, size: number, count: number, target: number): void
   findBuckets(times: number, count: number, starts: number, bucketCount: number, runs: number): void
+  findStepBuckets(
+    first: bigint,
+    step: bigint,
+    skipped: number,
+    count: number,
+    starts: number,
+    bucketCount: number,
+    runs: number,
+  ): void
   foldRows(kind: number, values: number, size: number, presence: number, totals: number): void
   listBuckets(
     totals: number,
@@ -137,18 +146,6 @@ const SLACK_BYTES = 16
 
 let memory = new Uint8Array(kernel.memory.buffer)
 let words = new Int32Array(memory.buffer)
-/** The memory before this place holds unfinished results. */
-let keptEnd = 0
-
-/** All users of the kernel share its memory. If `work` calls one that would overwrite the places before `end`, that one throws. */
-export function keepingUpTo(end: number, work: () => void): void {
-  keptEnd = end
-  try {
-    work()
-  } finally {
-    keptEnd = 0
-  }
-}
 
 /** All of the kernel's memory. Valid until it grows. */
 export function kernelBytes(): Uint8Array<ArrayBuffer> {
@@ -174,7 +171,6 @@ export function place(bytes: Uint8Array, at: number): number {
 
 /** Makes room for so many bytes, and returns the next place for values of 8 bytes. What was there stays. */
 export function placeAfter(at: number, byteCount: number): number {
-  assert(at >= keptEnd, 'unfinished results in the kernel are not overwritten')
   const next = Math.ceil((at + byteCount + SLACK_BYTES) / 8) * 8
   if (next > memory.length) {
     kernel.memory.grow(Math.ceil((next - memory.length) / MEMORY_PAGE_BYTES))

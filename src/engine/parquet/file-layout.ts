@@ -2,6 +2,7 @@
 
 import { KERNEL_START, kernel, kernelBytes, place, placeAfter } from '../kernel/kernel.js'
 import { CODEC, ENCODING, PHYSICAL_TYPE } from './format.js'
+import { SERIES_COLUMN, TIME_COLUMN } from './name-columns.js'
 import type { SectorSums } from './sector-sums.js'
 
 /** The length of the footer, and the letters PAR1. */
@@ -42,6 +43,8 @@ export interface ColumnChunks {
   readonly bounds: { readonly min: readonly bigint[]; readonly max: readonly bigint[] } | null
 }
 
+type KeyBounds = Readonly<Record<'series' | 'times', ColumnChunks['bounds']>>
+
 /** `tail`: the last `TAIL_BYTES` of a file, or more. */
 export function footerBytesOf(tail: Uint8Array): number {
   return new DataView(tail.buffer, tail.byteOffset).getUint32(tail.length - TAIL_BYTES, true)
@@ -61,6 +64,7 @@ export class FileLayout {
   readonly #chunks: DataView
   /** The place of each column, until a caller asks for it. */
   readonly #columns = new Map<string, number | ColumnChunks>()
+  #keyBounds: KeyBounds | null = null
 
   /** `end` is the end of the file: at least the footer and the tail. It is kept if it `isWhole`. */
   constructor(end: Uint8Array, isWhole: boolean, sums: SectorSums | null = null) {
@@ -88,6 +92,15 @@ export class FileLayout {
     this.sums = sums
     // The index of a row group ends with that of a column after the times and the series.
     this.hasPageIndex = this.columnCount > 2 && this.pageIndexOf(0).offset > 0
+  }
+
+  /** The bounds of the series ids, without a sign, and those of the times. */
+  get keyBounds(): KeyBounds {
+    if (this.#keyBounds !== null) return this.#keyBounds
+    const ids = this.column(SERIES_COLUMN).bounds
+    const unsigned = (bounds: readonly bigint[]) => bounds.map((id) => BigInt.asUintN(64, id))
+    const series = ids && { min: unsigned(ids.min), max: unsigned(ids.max) }
+    return (this.#keyBounds = { series, times: this.column(TIME_COLUMN).bounds })
   }
 
   get columnCount(): number {

@@ -23,8 +23,9 @@ import { routeSelect } from './rollups/route-select.js'
 import type { TableName } from './scan.js'
 import { groupsByLookBack } from './select/by-look-back.js'
 import { shardPieces } from './select/cut-shards.js'
+import { foldGroup, isFoldable } from './select/fold-subquery.js'
 import type { GroupCalls } from './select/group-calls.js'
-import { collectedPieces, type GroupPiece, tablePieces } from './select/group-pieces.js'
+import { collectedPieces, collectGroups, type GroupPiece, piecesOf, tablePieces } from './select/group-pieces.js'
 import { leadingSubqueryPieces, leadingTablePieces } from './select/leading-pieces.js'
 import { countsRuns, limitRuns, withoutLimit } from './select/limit-runs.js'
 import { withPriorValues } from './select/prior-values.js'
@@ -160,12 +161,27 @@ async function* runOverSubqueries(plan: SelectPlan, context: SelectContext): Asy
   // SOFFSET without SLIMIT leaves no group.
   if (plan.seriesOffset > 0 && plan.seriesLimit === 0) return
   if (plan.calls.length === 0) return yield* runRawSelect(plan, sourcePieces(plan, context), context)
-  const reduce = (part: SelectPlan) => reducedGroups(part, sourcePieces(part, context), context)
+  const reduce = (part: SelectPlan) =>
+    isFoldable(part) ? foldedGroups(part, context) : reducedGroups(part, sourcePieces(part, context), context)
   yield* aggregateFrames(plan, groupsByLookBack(plan, reduce, context.pace), context.pace)
+}
+
+async function* foldedGroups(plan: SelectPlan, context: SelectContext): AsyncGenerator<GroupCalls> {
+  const { pace } = context
+  for await (const group of collectGroups(plan, await sourcesOf(plan, context), pace)) {
+    const series = await pace.run(foldGroup(plan, group.rows))
+    if (series !== null) yield { name: group.name, values: group.values, series }
+    else yield* reducedGroups(plan, piecesOf(group, mergeRows(group.rows, false), pace), context)
+  }
 }
 
 /** The rows of a plan's tables and subqueries. */
 async function* sourcePieces(plan: SelectPlan, context: SelectContext): AsyncGenerator<GroupPiece> {
+  const merge = (rows: readonly Rows[]): Pieces<Rows> => mergeRows(rows, plan.isDescending)
+  yield* collectedPieces(plan, await sourcesOf(plan, context), merge, context.pace)
+}
+
+async function sourcesOf(plan: SelectPlan, context: SelectContext): Promise<AsyncIterable<GroupPiece>[]> {
   const scans = await planScans(plan, plan.tables.flat(), context)
   // SLIMIT also counts the groups of a subquery that no function reads.
   const subqueries = plan.subqueries.filter(
@@ -181,7 +197,7 @@ async function* sourcePieces(plan: SelectPlan, context: SelectContext): AsyncGen
   ]
   // Rows with the same time keep the order of their sources and series, which DESC reverses.
   if (plan.isDescending && plan.calls.every(({ input }) => input.kind === 'points')) pieces.reverse()
-  yield* collectedPieces(plan, pieces, (rows) => mergeRows(rows, plan.isDescending), context.pace)
+  return pieces
 }
 
 function runSubquery(outer: SelectPlan, inner: SelectPlan, context: SelectContext): AsyncIterable<SeriesFrame> {

@@ -25,6 +25,7 @@ import { checkTables } from './check-tables.js'
 import { EmptiedFolders } from './files/emptied-folders.js'
 import { type FileHold, StoredFiles } from './files/stored-files.js'
 import { Generations } from './generations.js'
+import { KeptBuckets } from './kept/kept-buckets.js'
 import { makePauses } from './pacer.js'
 import { OWN_TABLE_PREFIX } from './sql/open-relation.js'
 import { unknownSeriesIn } from './sql/series-in-files.js'
@@ -364,9 +365,10 @@ export class Storage {
     return this.#parts.fileReader.use.of(table)
   }
 
-  /** Takes the columns that no query has read since the last call out of the cache. */
+  /** Takes the columns and buckets that no query has read since the last call out of the cache. */
   async forgetUnusedColumns(): Promise<void> {
-    const { fileReader, tables, pause } = this.#parts
+    const { fileReader, keptBuckets, tables, pause } = this.#parts
+    keptBuckets.forgetUnused()
     fileReader.use.endRound()
     for (const { files } of [...tables.withFiles()]) {
       for (const file of files) fileReader.forgetUnused(file)
@@ -435,6 +437,7 @@ export class Storage {
       generations: new Generations({ duckdb, monotonicMs, seriesTableOf, nextTableName, pause, logFault }),
       files,
       fileReader,
+      keptBuckets: new KeptBuckets(this.#cache),
       filesWriter: new FilesWriter({
         pathOf: (file) => files.pathOf(file),
         folderLayout: () => this.#parts.options.folderLayout?.(),

@@ -17,7 +17,7 @@ import { finishWith } from '../domain/work/steps.js'
 import type { CoversSeries } from '../metadata/tag-index/series-index.js'
 import { rowGroupRowsOf } from '../parquet/encode/row-group-size.js'
 import type { TableFacts } from '../query/catalog.js'
-import { isListed, listBuckets } from '../query/operators/list-buckets.js'
+import { isListed, listBuckets, startsCovering } from '../query/operators/list-buckets.js'
 import { throwIfEnded } from '../query/pace.js'
 import type {
   AggregateRequest,
@@ -54,7 +54,9 @@ import { estimateBlocks, weighStrings } from './plan/estimate-blocks.js'
 import { planLargeScan } from './plan/plan-large-scan.js'
 import {
   isWorthAggregating,
+  isWorthKeeping,
   mayFitInSpans,
+  needsEstimate,
   needsFooters,
   needsPlaces,
   planAggregate,
@@ -89,6 +91,9 @@ import type { TableState } from './table-state.js'
 
 /** Verifying so many bytes of local files takes longer than the further statements of a search. */
 const SEARCHED_BYTES_MIN = 2 ** 25
+
+/** The facts that a caller adds to those of the sources. */
+type KnownFacts = Pick<ReadFacts, 'density' | 'isBesideKept'>
 
 /** Sources that are valid until `release`. */
 interface HeldSources {
@@ -151,9 +156,23 @@ export class TableReader implements Scanner {
     if (search !== null)
       return this.#read(request, groups, signal, onPlan, (read) => this.#searchEnds(request, read, search))
     if (!isWorthAggregating(request, facts, readLimits)) return null
-    return this.#read(request, groups, signal, onPlan, (read) =>
-      readNarrowed(request, read, (part, ofPart) => this.#aggregate(part, ofPart, density)),
-    )
+    const isKept = isWorthKeeping(request, facts, readLimits)
+    return this.#read(request, groups, signal, onPlan, (read) => {
+      if (!isKept) return readNarrowed(request, read, (part, ofPart) => this.#aggregate(part, ofPart, { density }))
+      return this.#parts.keptBuckets.read(request, read, (part) =>
+        part === request
+          ? this.#aggregate(request, read, { density })
+          : this.#aggregateBesideKept(part, read, { density, isBesideKept: true }),
+      )
+    })
+  }
+
+  async #aggregateBesideKept(part: AggregateRequest, read: OpenRead, known: KnownFacts) {
+    const set = selectSources(read.set.sources, part.range)
+    if (set.sources.length === 0) return []
+    const groups = await surveyGroups(part.groups, read.context.pause)
+    const bucketStarts = part.bucketStarts && startsCovering(part.bucketStarts, part.range)
+    return await this.#aggregate(bucketStarts ? { ...part, bucketStarts } : part, { ...read, set, groups }, known)
   }
 
   /** Leaves cold files to a scan, which fetches them together. */
@@ -395,7 +414,7 @@ export class TableReader implements Scanner {
   #searchEnds(request: AggregateRequest, read: OpenRead, search: SearchPlan): AsyncIterable<GroupAggregates> {
     const aggregate = async (part: AggregateRequest, ofPart: OpenRead) =>
       isWorthAggregating(part, this.#factsOf(part, ofPart.set, ofPart.groups), this.#parts.options.readLimits)
-        ? await this.#aggregate(part, ofPart, undefined)
+        ? await this.#aggregate(part, ofPart, {})
         : endsOfRows(await this.#scan(part, ofPart), part)
     return searchEnds(request, this.#spansOf(request, read, search), (part) => readSpan(part, read, aggregate))
   }
@@ -444,19 +463,17 @@ export class TableReader implements Scanner {
   async #aggregate(
     request: AggregateRequest,
     read: OpenRead,
-    density: number | undefined,
+    known: KnownFacts,
   ): Promise<AsyncIterable<GroupAggregates>> {
     const { set, groups, signal } = read
-    const { plan, context } = await this.#plan(request, read, (_, facts, limits) =>
-      planAggregate(request, { density, ...facts }, limits),
-    )
+    const { plan, context } = await this.#plan(request, read, planAggregate, known)
     switch (plan.kind) {
       case 'sparse':
         return aggregateSparse(context, set, request, plan, this.#parts.options.queryMemory.of(signal))
       case 'ends':
         return aggregateEnds(context, set, request)
       case 'kernel':
-        return aggregateInKernel(context, set, request, plan.buckets)
+        return aggregateInKernel(context, set, request, plan)
       case 'sql-aggregate': {
         const staged = await this.#stage(request, read)
         return aggregateBySql(staged.context, staged.set, request, groups, read.coversSeries, signal)
@@ -468,9 +485,10 @@ export class TableReader implements Scanner {
     request: R,
     { set, groups, context, signal, onPlan }: OpenRead,
     planRead: (request: R, facts: ReadFacts, limits: ReadLimits) => P,
+    known: KnownFacts = {},
   ): Promise<{ plan: P; context: BlockContext }> {
     const { readLimits } = this.#parts.options
-    const facts = this.#factsOf(request, set, groups)
+    const facts = { ...known, ...this.#factsOf(request, set, groups) }
     let plan = planRead(request, facts, readLimits)
     const { cold } = this.#parts.files
     const files = cold === null ? [] : coldFilesOf(set)
@@ -480,9 +498,9 @@ export class TableReader implements Scanner {
     if (isFetching && !(await fetchAhead(context, { cold: cold!, files, request, isLocating, signal }))) {
       plan = planRead(request, { ...facts, isFetchTooLarge: true }, readLimits)
     } else if (isLocating) context = { ...context, places: await locateSeries(context, set, request) }
-    if (needsFooters(plan)) {
+    if (needsEstimate(request, plan, facts)) {
       const blocks = await estimateBlocks(context, set, request)
-      plan = planRead(request, { groups, sources: facts.sources, memory: this.#memoryFacts(), blocks }, readLimits)
+      plan = planRead(request, { ...facts, memory: this.#memoryFacts(), blocks }, readLimits)
     }
     if (mayFitInSpans(request, plan, facts) && context.places === null)
       plan = ((await this.#planInSpans(request, set, facts, context)) as P | null) ?? plan

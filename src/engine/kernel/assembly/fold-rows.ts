@@ -1,6 +1,7 @@
 /**
  * Aggregates numbers by bucket of time. Each call of a function has a total for each bucket:
  * `| count of values i64 | value i64 or f64 | high half of a sum of integers, or the time of the value, i64 |`.
+ * A spread has its least and its greatest value there.
  */
 
 const COUNT: i32 = 0
@@ -9,11 +10,15 @@ const MEAN: i32 = 2
 const MIN: i32 = 3
 const MAX: i32 = 4
 const FIRST: i32 = 5
+const SPREAD: i32 = 7
 
 const TOTAL_BYTES: usize = 24
 
-/** What `findBuckets` was given, and the end of what it has written. */
+/** The times of the rows that were cut last: their place, or 0 and their equal steps. */
 let rowTimes: usize = 0
+let firstTime: i64 = 0
+let timeStep: i64 = 0
+/** The runs into which they were cut. */
 let runsStart: usize = 0
 let runsEnd: usize = 0
 
@@ -25,43 +30,84 @@ export function findBuckets(times: usize, count: i32, starts: usize, bucketCount
   rowTimes = times
   runsStart = runs
   for (let row = 0, bucket = 0; row < count; runs += 8) {
-    const time = timeOf(row)
-    // Mostly it is the next one.
-    for (let after = bucketCount, middle = bucket + 1; bucket + 1 < after; middle = (bucket + after) >>> 1) {
-      if (startOf(starts, middle) <= time) bucket = middle
-      else after = middle
-    }
+    bucket = inline.always(bucketOf(valueAt(times, row), starts, bucket, bucketCount))
     if (bucket + 1 === bucketCount) row = count
-    else for (const end = startOf(starts, bucket + 1); row < count && timeOf(row) < end;) row++
+    else for (const end = valueAt(starts, bucket + 1); row < count && valueAt(times, row) < end;) row++
     store<i32>(runs, bucket++)
     store<i32>(runs, row, 4)
   }
   runsEnd = runs
 }
 
-function startOf(starts: usize, bucket: i32): i64 {
-  return load<i64>(starts + ((bucket as usize) << 3))
+/** As `findBuckets`, for the times `first + (skipped + i) * step`. Its work depends on the buckets, and not on the rows. */
+export function findStepBuckets(
+  first: i64,
+  step: u64,
+  skipped: i32,
+  count: i32,
+  starts: usize,
+  bucketCount: i32,
+  runs: usize,
+): void {
+  rowTimes = 0
+  firstTime = first + (skipped as i64) * step
+  timeStep = step
+  runsStart = runs
+  let length: u64 = 1
+  for (let row = 0, bucket = 0, time = firstTime; row < count; runs += 8) {
+    bucket = inline.always(bucketOf(time, starts, bucket, bucketCount))
+    if (bucket + 1 === bucketCount || step === 0) row = count
+    else {
+      const room = (valueAt(starts, bucket + 1) - time - 1) as u64
+      // Most buckets have as many rows as the one before, which spares a division.
+      const covered = (length - 1) * step
+      if (covered > room || room - covered >= step) length = room / step + 1
+      row = length < ((count - row) as u64) ? row + (length as i32) : count
+      time += length * step
+    }
+    store<i32>(runs, bucket++)
+    store<i32>(runs, row, 4)
+  }
+  runsEnd = runs
+}
+
+/** A binary search from the bucket `first` on, which mostly is the result. */
+function bucketOf(time: i64, starts: usize, first: i32, bucketCount: i32): i32 {
+  let bucket = first
+  for (let after = bucketCount, middle = bucket + 1; bucket + 1 < after; middle = (bucket + after) >>> 1) {
+    if (valueAt(starts, middle) <= time) bucket = middle
+    else after = middle
+  }
+  return bucket
+}
+
+function valueAt(values: usize, index: i32): i64 {
+  return load<i64>(values + ((index as usize) << 3))
 }
 
 function timeOf(row: i32): i64 {
-  return load<i64>(rowTimes + ((row as usize) << 3))
+  return rowTimes === 0 ? firstTime + (row as i64) * timeStep : valueAt(rowTimes, row)
 }
 
 /** Adds values to the totals of their buckets. `size`: bytes of an integer, 0 for floats. `presence` has a bit for each row, or is 0. */
 export function foldRows(kind: i32, values: usize, size: i32, presence: usize, totals: usize): void {
+  if (size === 0) foldRuns<f64, f64>(kind, values, presence, totals)
+  else if (size === 1) foldRuns<i8, i64>(kind, values, presence, totals)
+  else if (size === 2) foldRuns<i16, i64>(kind, values, presence, totals)
+  else if (size === 4) foldRuns<i32, i64>(kind, values, presence, totals)
+  else foldRuns<i64, i64>(kind, values, presence, totals)
+}
+
+function foldRuns<Stored, Wide>(kind: i32, values: usize, presence: usize, totals: usize): void {
   let from: i32 = 0
-  for (let run = runsStart; run < runsEnd; run += 8) {
+  for (let run = runsStart, last = runsEnd; run < last; run += 8) {
     const total = totals + (load<i32>(run) as usize) * TOTAL_BYTES
     const end = load<i32>(run, 4)
     while (from < end) {
       let to = presence === 0 ? end : from
       while (to < end && ((load<u8>(presence + ((to >>> 3) as usize)) >>> ((to & 7) as u8)) & 1) === 1) to++
       if (to === from) to++
-      else if (size === 0) fold<f64, f64>(kind, values, from, to, total)
-      else if (size === 1) fold<i8, i64>(kind, values, from, to, total)
-      else if (size === 2) fold<i16, i64>(kind, values, from, to, total)
-      else if (size === 4) fold<i32, i64>(kind, values, from, to, total)
-      else fold<i64, i64>(kind, values, from, to, total)
+      else inline.always(fold<Stored, Wide>(kind, values, from, to, total))
       from = to
     }
   }
@@ -90,6 +136,14 @@ function fold<Stored, Wide>(kind: i32, values: usize, from: i32, to: i32, total:
       const value = load<Stored>(at) as Wide
       best = select<Wide>(value, best, value > best)
     }
+  } else if (kind === SPREAD) {
+    let greatest = isNew ? best : load<Wide>(total, 16)
+    for (let at = start; at < end; at += step) {
+      const value = load<Stored>(at) as Wide
+      best = select<Wide>(value, best, value < best)
+      greatest = select<Wide>(value, greatest, value > greatest)
+    }
+    store<Wide>(total, greatest, 16)
   } else {
     const value = load<Stored>(kind === FIRST ? start : end - step) as Wide
     const time = timeOf(kind === FIRST ? from : to - 1)
@@ -137,7 +191,7 @@ export function listBuckets(
     while (call < callCount && load<i64>(totals + ((call * bucketCount + bucket) as usize) * TOTAL_BYTES) === 0) call++
     if (call === callCount) continue
     store<i32>(numbers + (found << 2), bucket)
-    store<i64>(starts + (found << 3), startOf(allStarts, bucket))
+    store<i64>(starts + (found << 3), valueAt(allStarts, bucket))
     found++
   }
   return found as i32
@@ -153,18 +207,22 @@ export function finishTotals(
   target: usize,
   presence: usize,
 ): i32 {
-  memory.fill(presence, 0, (((count + 31) >>> 5) as usize) << 2)
-  let presentCount: i32 = 0
+  memory.fill(presence, 0xff, (((count + 31) >>> 5) as usize) << 2)
+  let presentCount = count
   for (let row: usize = 0; row < (count as usize); row++) {
     const total = totals + (load<i32>(numbers + (row << 2)) as usize) * TOTAL_BYTES
     const valueCount = load<i64>(total)
     store<i64>(target + (row << 3), kind === COUNT ? valueCount : load<i64>(total, 8))
-    if (valueCount === 0) continue
-    presentCount++
-    store<u8>(presence + (row >>> 3), load<u8>(presence + (row >>> 3)) | (1 << ((row & 7) as u8)))
-    if (kind !== MEAN) continue
-    const sum = hasFloats ? load<f64>(total, 8) : nearestFloat(load<u64>(total, 8), load<i64>(total, 16))
-    store<f64>(target + (row << 3), sum / (valueCount as f64))
+    if (valueCount === 0) {
+      presentCount--
+      store<u8>(presence + (row >>> 3), load<u8>(presence + (row >>> 3)) & ~(1 << ((row & 7) as u8)))
+    } else if (kind === SPREAD) {
+      if (hasFloats) store<f64>(target + (row << 3), load<f64>(total, 16) - load<f64>(total, 8))
+      else store<i64>(target + (row << 3), load<i64>(total, 16) - load<i64>(total, 8))
+    } else if (kind === MEAN) {
+      const sum = hasFloats ? load<f64>(total, 8) : nearestFloat(load<u64>(total, 8), load<i64>(total, 16))
+      store<f64>(target + (row << 3), sum / (valueCount as f64))
+    }
   }
   return presentCount
 }

@@ -23,6 +23,8 @@ export interface SeriesTable {
   /** Canonical key bytes, escaped as line protocol: `cpu,host=a,region=b`. */
   keyOf(ordinal: number): Uint8Array
   idOf(ordinal: number): SeriesId
+  /** The low and the high half of each id, by ordinal. Valid until the next pause. */
+  idHalves(): Uint32Array
   /** -1 = unknown. */
   ordinalOfId(id: bigint): number
   /** As `ordinalOfId`, but does not keep the series. For a caller that holds it already, or uses the answer without a pause. */

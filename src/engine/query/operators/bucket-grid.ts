@@ -23,6 +23,8 @@ const STRIDES_PER_STEP = 1024
 export interface BucketGrid {
   readonly count: number
   readonly firstNs: bigint
+  /** The starts have equal steps, whatever points the series has. */
+  readonly isRegular?: true
   /** Counts the intervals between the starts of two buckets. A local day counts as one, whatever its length. */
   stepsBetween(aNs: bigint, bNs: bigint): number
   timeAt(index: number): bigint
@@ -79,6 +81,7 @@ function regularGrid(times: BigInt64Array, firstNs: bigint, lastNs: bigint, step
   return {
     count: Math.max(count, 0),
     firstNs,
+    isRegular: true,
     stepsBetween: stepCounter(stepNs),
     timeAt: (index) => firstNs + BigInt(index) * stepNs,
     indexOf: (point) => Number((times[point] - firstNs) / stepNs),

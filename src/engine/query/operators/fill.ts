@@ -10,6 +10,7 @@ import { type Column, isValid, setValid, validityWordCount } from '../../domain/
 import { emptyColumn } from '../../domain/columns/empty-column.js'
 import type { Pieces } from '../../domain/work/steps.js'
 import type { FillMode } from '../../influxql/ast.js'
+import { KERNEL_START, kernel, kernelBytes, placeAfter } from '../../kernel/kernel.js'
 import type { BucketGrid } from './bucket-grid.js'
 import { gatherColumn } from './column-slice.js'
 import { type Series, seriesPieces } from './rows.js'
@@ -21,44 +22,68 @@ interface GridStretch {
   readonly times: BigInt64Array
   /** The index of the point in each bucket, or -1. */
   readonly points: Int32Array
+  /** Has a bit for each bucket with a point. */
+  readonly validity: Uint32Array
+  /** For each run of buckets with neighbouring points: its first bucket, its first point, and the end of its points. */
+  readonly runs: readonly number[]
 }
 
 /**
- * Places the points of series on a grid. Calls whose points share one array of times, as those from storage do, also
+ * Places the points of series on a grid. Calls and groups whose points share one array of times, as those from storage do, also
  * share the result.
  */
 export type GridLayer = (times: BigInt64Array, grid: BucketGrid, from: number, to: number) => GridStretch
 
 export function makeGridLayer(): GridLayer {
-  let known: { readonly source: BigInt64Array; readonly firstNs: bigint; readonly stretch: GridStretch } | null = null
+  let source: BigInt64Array | null = null
+  let known: GridStretch | null = null
   return (times, grid, from, to) => {
-    const isKnown =
-      known !== null &&
-      known.source === times &&
-      known.firstNs === grid.firstNs &&
-      known.stretch.from === from &&
-      known.stretch.points.length === to - from
-    if (!isKnown) known = { source: times, firstNs: grid.firstNs, stretch: stretchGrid(times, grid, from, to) }
-    return known!.stretch
+    const last =
+      known?.grid.firstNs === grid.firstNs && known.from === from && known.points.length === to - from ? known : null
+    if (last !== null && source === times) return last
+    const starts = last?.grid.isRegular && grid.isRegular ? last.times : startsOf(grid, from, to)
+    source = times
+    return (known = stretchGrid(times, grid, from, starts))
   }
 }
 
-/** Makes buckets `[from, to)` of the grid for series whose points have these times. */
-function stretchGrid(times: BigInt64Array, grid: BucketGrid, from: number, to: number): GridStretch {
-  const count = to - from
-  const starts = new BigInt64Array(count)
-  for (let i = 0; i < count; i++) starts[i] = grid.timeAt(from + i)
-  const points = new Int32Array(count).fill(-1)
+function startsOf(grid: BucketGrid, from: number, to: number): BigInt64Array {
+  if (grid.isRegular && to - from > 1)
+    return stepsOf(grid.timeAt(from), grid.timeAt(from + 1) - grid.timeAt(from), to - from)
+  const starts = new BigInt64Array(to - from)
+  for (let i = 0; i < starts.length; i++) starts[i] = grid.timeAt(from + i)
+  return starts
+}
+
+function stepsOf(firstNs: bigint, stepNs: bigint, count: number): BigInt64Array {
+  placeAfter(KERNEL_START, 8 * count)
+  kernel.fillSteps(KERNEL_START, count, firstNs, stepNs)
+  return new BigInt64Array(kernelBytes().buffer, KERNEL_START, count).slice()
+}
+
+/** Makes the buckets of the grid from `from` on, which have these starts, for series whose points have these times. */
+function stretchGrid(times: BigInt64Array, grid: BucketGrid, from: number, starts: BigInt64Array): GridStretch {
+  const points = new Int32Array(starts.length).fill(-1)
+  const validity = new Uint32Array(validityWordCount(starts.length))
+  const runs: number[] = []
+  let next = -1
   for (let point = from === 0 ? 0 : lastPointBefore(times, grid, from) + 1; point < times.length; point++) {
-    const index = grid.indexOf(point)
-    if (index >= to) break
-    if (index >= from) points[index - from] = point
+    // Most points are in the bucket after that of the point before, which spares a division.
+    const isNext = next >= 0 && next < starts.length && starts[next] === times[point]
+    const index = isNext ? next : grid.indexOf(point) - from
+    if (index >= starts.length) break
+    if (index < 0) continue
+    if (index === next) runs[runs.length - 1]++
+    else runs.push(index, point, point + 1)
+    points[index] = point
+    setValid(validity, index)
+    next = index + 1
   }
-  return { grid, from, times: starts, points }
+  return { grid, from, times: starts, points, validity, runs }
 }
 
 export interface FillContext {
-  /** The calls of a group share it. */
+  /** The calls and groups of a statement share it. */
   readonly layOnGrid: GridLayer
   /** The most rows of one piece. */
   readonly rowCountMax: number
@@ -85,15 +110,30 @@ export function* filledPoints(
   }
 }
 
+/** Copying a run takes as long as copying so many single values. */
+const RUN_ROWS_MIN = 24
+
 type Fill = (series: Series, stretch: GridStretch, fill: FillMode) => Column
 
 const FILL = {
-  null: (series, { points }) => gatherColumn(series.column, points),
-  none: (series, { points }) => gatherColumn(series.column, points),
+  null: fillNull,
+  none: fillNull,
   number: fillNumber,
   previous: fillPrevious,
   linear: fillLinear,
 } satisfies Record<FillMode['kind'], Fill>
+
+/** Copies long runs of numbers at once. */
+function fillNull({ column }: Series, { points, validity, runs }: GridStretch): Column {
+  const { type, values } = column
+  const hasNumbers = (type === 'float' || type === 'integer') && column.validity === null
+  if (!hasNumbers || runs.length * RUN_ROWS_MIN > 3 * points.length) return gatherColumn(column, points)
+  const { buffer, byteOffset } = Buffer.allocUnsafe(8 * points.length)
+  const filled = new (type === 'float' ? Float64Array : BigInt64Array)(buffer, byteOffset, points.length)
+  new Uint8Array(buffer, byteOffset, 8 * points.length).fill(0)
+  for (let i = 0; i < runs.length; i += 3) filled.set(values.subarray(runs[i + 1], runs[i + 2]) as never, runs[i])
+  return { type, values: filled, validity } as Column
+}
 
 function fillNumber(series: Series, { points }: GridStretch, fill: FillMode): Column {
   return fillAbsent(gatherColumn(series.column, points), points, fill)

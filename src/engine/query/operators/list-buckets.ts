@@ -1,5 +1,6 @@
 /** Lists the buckets that have no fixed length: months, and those in local time. With the list, storage needs no calendar and no zone. */
 
+import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import type { Steps } from '../../domain/work/steps.js'
 import { calendarStarts } from './calendar-window.js'
@@ -26,6 +27,12 @@ export function* listBuckets(window: Window, range: TimeRange, countMax: number)
     if (startNs === null) return null
   }
   return starts
+}
+
+/** Returns those of the listed buckets that overlap a range which they cover. */
+export function startsCovering(starts: readonly bigint[], { startNs, endNs }: TimeRange): bigint[] {
+  const countBefore = (timeNs: bigint): number => firstNotBelow((i) => starts[i], 0, starts.length, timeNs)
+  return starts.slice(countBefore(startNs + 1n) - 1, countBefore(endNs))
 }
 
 function isSteady({ intervalNs, offsetNs, zoneOffset }: FixedWindow, startNs: bigint): boolean {

@@ -8,6 +8,7 @@ import { type ColumnType, isValid } from '../../domain/columns/column.js'
 import { TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import { PIECE_ROWS, type Pieces } from '../../domain/work/steps.js'
+import { differencePoints } from './differences.js'
 import { countSketch } from './hyperloglog.js'
 import type { Series } from './rows.js'
 import { SeriesBuilder } from './series-builder.js'
@@ -74,8 +75,26 @@ export function transformedType(name: TransformFunction, inputType: ColumnType):
   }
 }
 
+const DIFFERENCES = {
+  derivative: { isRate: true, isNonNegative: false },
+  non_negative_derivative: { isRate: true, isNonNegative: true },
+  difference: { isRate: false, isNonNegative: false },
+  non_negative_difference: { isRate: false, isNonNegative: true },
+}
+
 /** Transforms one series piece by piece, in the order of the query. Null points are skipped. */
-export function* transformPoints(
+export function transformPoints(
+  points: Pieces<Series>,
+  spec: NeighbourSpec | IndicatorSpec,
+  context: TransformContext,
+): Pieces<Series> {
+  if (spec.kind === 'indicator' || !(spec.function in DIFFERENCES)) return transformEach(points, spec, context)
+  const { isRate, isNonNegative } = DIFFERENCES[spec.function as keyof typeof DIFFERENCES]
+  const unit = (context.isDescending ? -1 : 1) * Number(spec.unitNs)
+  return differencePoints(points, { unit: isRate ? unit : null, isNonNegative })
+}
+
+function* transformEach(
   points: Pieces<Series>,
   spec: NeighbourSpec | IndicatorSpec,
   context: TransformContext,
@@ -120,16 +139,12 @@ interface Transform {
 function makeTransform(spec: NeighbourSpec | IndicatorSpec, context: TransformContext, type: ColumnType): Transform {
   if (spec.kind === 'indicator') return indicate(spec)
   const isInteger = type === 'integer' || type === 'unsigned'
-  return TRANSFORMS[spec.function](spec, context, isInteger)
+  return TRANSFORMS[spec.function as keyof typeof TRANSFORMS](spec, context, isInteger)
 }
 
 type MakeTransform = (spec: NeighbourSpec, context: TransformContext, isInteger: boolean) => Transform
 
-const TRANSFORMS: Record<NeighbourFunction, MakeTransform> = {
-  derivative: (spec, context) => derivative(spec, context, false),
-  non_negative_derivative: (spec, context) => derivative(spec, context, true),
-  difference: () => difference(false),
-  non_negative_difference: () => difference(true),
+const TRANSFORMS: Record<Exclude<NeighbourFunction, keyof typeof DIFFERENCES>, MakeTransform> = {
   moving_average: movingAverage,
   cumulative_sum: cumulativeSum,
   elapsed,
@@ -149,46 +164,6 @@ function indicate(spec: IndicatorSpec): Transform {
       count++
     },
   }
-}
-
-type Advance = (change: Numeric, sinceNs: bigint, timeNs: bigint, out: SeriesBuilder) => void
-
-/**
- * Among points with the same time, only the first one counts. `advance` gets the change of value and of time since the
- * point before.
- */
-function eachAdvance(advance: Advance): Transform {
-  let previousNs: bigint | null = null
-  let previous: Numeric = 0
-  return {
-    next: (timeNs, value, out) => {
-      if (timeNs === previousNs) return
-      if (previousNs !== null) advance(subtract(value, previous), elapsedNs(previousNs, timeNs), timeNs, out)
-      previousNs = timeNs
-      previous = value
-    },
-  }
-}
-
-function derivative({ unitNs }: NeighbourSpec, { isDescending }: TransformContext, isNonNegative: boolean): Transform {
-  const unit = Number(unitNs)
-  return eachAdvance((difference, forwardsNs, timeNs, out) => {
-    const change = Number(difference)
-    if (isNonNegative && change < 0) return
-    const since = Number(forwardsNs)
-    out.append(timeNs, change / ((isDescending ? -since : since) / unit))
-  })
-}
-
-function difference(isNonNegative: boolean): Transform {
-  return eachAdvance((change, _sinceNs, timeNs, out) => {
-    // NaN is not negative.
-    if (!isNonNegative || !(change < 0)) out.append(timeNs, change)
-  })
-}
-
-function subtract(a: Numeric, b: Numeric): Numeric {
-  return typeof a === 'bigint' ? BigInt.asIntN(64, a - (b as bigint)) : a - (b as number)
 }
 
 function add(a: Numeric, b: Numeric): Numeric {

@@ -24,6 +24,15 @@ export function isCalendar(window: object | null): window is CalendarWindow {
   return window !== null && 'months' in window
 }
 
+export function isSameWindow(a: Window, b: Window): boolean {
+  return printLength(a) === printLength(b) && a.offsetNs === b.offsetNs && a.zoneOffset === b.zoneOffset
+}
+
+/** The interval as a text, or the months with their offset. */
+export function printLength(window: Window): string {
+  return isCalendar(window) ? `${window.months}mo+${window.offsetMonths}` : String(window.intervalNs)
+}
+
 /** Returns the bounds of the bucket that holds `timeNs`. */
 export function bucketAt(window: Window, timeNs: bigint): TimeRange {
   return { startNs: bucketStart(window, timeNs), endNs: bucketEnd(window, timeNs) }

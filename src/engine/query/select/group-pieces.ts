@@ -51,37 +51,48 @@ interface CollectedGroup {
   readonly rows: Rows[]
 }
 
-/**
- * Merges the pieces of several sources, group by group in the order of the answer. Keeps all rows in memory, because
- * sources are read one after the other and each can have rows of any group.
- */
+/** Merges the pieces of several sources, group by group in the order of the answer. */
 export async function* collectedPieces(
   plan: SelectPlan,
   sources: readonly AsyncIterable<GroupPiece>[],
   merge: (rows: readonly Rows[]) => Pieces<Rows>,
   pace: Pace,
 ): AsyncGenerator<GroupPiece> {
+  for await (const group of collectGroups(plan, sources, pace)) yield* piecesOf(group, merge(group.rows), pace)
+}
+
+export async function* piecesOf({ name, values }: Group, pieces: Pieces<Rows>, pace: Pace): AsyncGenerator<GroupPiece> {
+  let waiting: Rows | null = null
+  for await (const rows of pace.pieces(pieces)) {
+    if (waiting !== null) yield { name, values, rows: waiting, isLast: false }
+    waiting = rows
+  }
+  if (waiting !== null) yield { name, values, rows: waiting, isLast: true }
+}
+
+/**
+ * Returns the groups in the order of the answer. Keeps all rows in memory, because sources are read one after the other and each can
+ * have rows of any group.
+ */
+export async function* collectGroups(
+  plan: SelectPlan,
+  sources: readonly AsyncIterable<GroupPiece>[],
+  pace: Pace,
+): AsyncGenerator<CollectedGroup> {
   const memory = pace.memory.open()
   try {
     const groups = new Map<string, CollectedGroup>()
     for (const source of sources) {
       for await (const { name, values, rows } of source) {
         memory.take(byteCountOf(rows))
-        const id = [name, ...values].join('\0')
+        const id = values.length === 0 ? name : [name, ...values].join('\0')
         const known = groups.get(id)
         if (known === undefined) groups.set(id, { name, values, rows: [rows] })
         else known.rows.push(rows)
         if (pace.isPauseDue) await pace.pause()
       }
     }
-    for (const { name, values, rows } of await pace.run(answerGroups([...groups.values()], plan))) {
-      let waiting: Rows | null = null
-      for await (const merged of pace.pieces(merge(rows))) {
-        if (waiting !== null) yield { name, values, rows: waiting, isLast: false }
-        waiting = merged
-      }
-      if (waiting !== null) yield { name, values, rows: waiting, isLast: true }
-    }
+    for (const group of await pace.run(answerGroups([...groups.values()], plan))) yield group
   } finally {
     memory.release()
   }

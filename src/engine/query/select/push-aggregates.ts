@@ -142,13 +142,13 @@ function bucketOfAll(plan: SelectPlan, rowCount: number): BigInt64Array {
 
 /** As in the operators, a bucket of a fixed interval that would start at the smallest timestamp has the time 0. */
 function bucketTimes({ buckets, rowCount }: GroupAggregates, window: Window): BigInt64Array {
-  const times = sliceValues(buckets, 0, rowCount)
+  const times = buckets.length === rowCount ? buckets : sliceValues(buckets, 0, rowCount)
   const isEarliest = rowCount > 0 && times[0] <= TIMESTAMP_NS_MIN && !isCalendar(window)
   return isEarliest ? times.with(0, aggregateTime(times[0])) : times
 }
 
 /** The points of one call in the order of the query. Storage returns buckets in ascending order. */
-function* presentPoints(
+export function* presentPoints(
   column: Column,
   times: BigInt64Array,
   presence: Column,

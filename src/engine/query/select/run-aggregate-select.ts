@@ -4,7 +4,6 @@
  * the calls are joined side by side into frames.
  */
 
-import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import { mapInSteps, PIECE_ROWS, type Pieces, pieceRows, type Steps } from '../../domain/work/steps.js'
 import { defaultMissing } from '../operators/default-missing.js'
 import { makeGridLayer } from '../operators/fill.js'
@@ -14,7 +13,7 @@ import type { Pace } from '../pace.js'
 import type { SelectPlan } from '../plan/select-plan.js'
 import type { SeriesFrame } from '../result.js'
 import type { SelectContext } from '../select-context.js'
-import { callPoints } from './call-points.js'
+import { type CallPointsContext, callPoints } from './call-points.js'
 import { type CallRunner, makeCallRunner, type OpenBuckets, viewsOf } from './call-runner.js'
 import type { GroupCalls } from './group-calls.js'
 import type { GroupPiece } from './group-pieces.js'
@@ -27,9 +26,14 @@ export async function* aggregateFrames(
 ): AsyncGenerator<SeriesFrame> {
   const startSeries = seriesStarter(plan)
   const memory = pace.memory.open()
+  const context = {
+    layOnGrid: makeGridLayer(),
+    rowCountMax: pieceRows(plan.calls.length + plan.columns.length),
+    memory,
+  }
   try {
     for await (const { name, values, series } of groups) {
-      for (const frame of groupFrames(plan, startSeries(name, values), series, memory)) {
+      for (const frame of groupFrames(plan, startSeries(name, values), series, context)) {
         if (frame !== null) yield frame
         if (pace.isPauseDue) await pace.pause()
       }
@@ -76,10 +80,8 @@ function* groupFrames(
   plan: SelectPlan,
   frames: FrameSeries,
   series: readonly Series[],
-  memory: MemoryShare,
+  context: CallPointsContext,
 ): Pieces<SeriesFrame> {
-  const rowCountMax = pieceRows(plan.calls.length + plan.columns.length)
-  const context = { layOnGrid: makeGridLayer(), rowCountMax, memory }
   const inputs = plan.calls.map((call, i) => ({ type: call.type, points: callPoints(plan, call, series[i], context) }))
   // A frame says whether another one follows, so the last rows wait for the next ones.
   let waiting: FrameRows | null = null

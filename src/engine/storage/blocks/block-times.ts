@@ -71,15 +71,14 @@ export function timeReader({ values, runs }: BlockTimes): TimeOf {
 
 /** Returns the first of the rows `[from, to)` that is not before `timeNs`, or `to`. Their times are ascending. */
 export function firstRowFrom(times: BlockTimes, from: number, to: number, timeNs: bigint): number {
-  const { runs } = times
-  const timeOf = timeReader(times)
+  const { runs, values } = times
   const run = runs === null ? 0 : runOf(runs.starts, from)
   const isOneRun = runs !== null && (run + 1 === runs.starts.length || to <= runs.starts[run + 1])
-  if (!isOneRun || from === to) return firstNotBelow(timeOf, from, to, timeNs)
-  const aheadNs = timeNs - timeOf(from)
-  if (aheadNs <= 0n) return from
-  const stepNs = BigInt.asUintN(64, runs.steps[run])
-  return stepNs === 0n ? to : Math.min(to, from + Number((aheadNs - 1n) / stepNs) + 1)
+  if (!isOneRun || from === to) return firstNotBelow(timeReader(times), from, to, timeNs)
+  const firstNs = from === runs.starts[run] ? values[run] : timeReader(times)(from)
+  if (timeNs <= firstNs) return from
+  const stepNs = runs.steps[run]
+  return stepNs === 0n ? to : Math.min(to, from + Number((timeNs - firstNs - 1n) / BigInt.asUintN(64, stepNs)) + 1)
 }
 
 /** Returns the times of the rows `[from, to)`. */
@@ -115,6 +114,12 @@ export function placeTimes({ values, runs }: BlockTimes, from: number, to: numbe
 }
 
 /** Returns the last run that does not start after the row. */
-function runOf(starts: Uint32Array, row: number): number {
-  return firstNotBelow((run) => starts[run], 0, starts.length, row + 1) - 1
+export function runOf(starts: Uint32Array, row: number): number {
+  let run = 0
+  for (let after = starts.length; run + 1 < after;) {
+    const middle = (run + after) >>> 1
+    if (starts[middle] <= row) run = middle
+    else after = middle
+  }
+  return run
 }

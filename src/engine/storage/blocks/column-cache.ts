@@ -1,5 +1,5 @@
 /**
- * Keeps decoded pieces of Parquet files, up to a limit of bytes. A key begins with the file's id and a slash.
+ * Keeps decoded pieces of Parquet files and finished buckets, up to a limit of bytes. A key begins with the file's id and a slash.
  *
  * Up to half of the cache is warm: it has the newest files, before anybody asks for them. The rest has the pieces that queries
  * loaded. There the oldest entry goes first, but one that was used gets another round. When several queries need the same missing entry,
@@ -60,6 +60,14 @@ export class ColumnCache<T extends CacheEntry> {
     this.#entries.set(key, { entry, isUsed: false })
     const fileId = Number.parseInt(key, 10)
     this.#keys.set(fileId, (this.#keys.get(fileId) ?? new Set<string>()).add(key))
+  }
+
+  /** As `put`, in place of an entry with this key. The new one counts as used if there was one. */
+  replace(key: string, entry: T): void {
+    const isKnown = this.#entries.has(key)
+    this.#remove(key)
+    this.put(key, entry)
+    if (isKnown) this.get(key)
   }
 
   /** Keeps an entry until newer files need its room. Returns false when they have all of it already. */

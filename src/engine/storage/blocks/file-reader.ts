@@ -4,7 +4,6 @@
  * the blocks that were decoded, and most queries need no SQL.
  */
 
-import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { assert } from '../../domain/errors.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { eachAtOnce } from '../../domain/work/each-at-once.js'
@@ -43,16 +42,17 @@ export interface WarmColumns {
 
 /** Returns the row groups that may have rows of a series in the range, the earliest first. */
 export function blocksOf(layout: FileLayout, seriesId: bigint, range: TimeRange): number[] {
-  const series = layout.column(SERIES_COLUMN).bounds
-  const times = layout.column(TIME_COLUMN).bounds
+  const { series, times } = layout.keyBounds
   const groupCount = layout.groupStarts.length - 1
   const found: number[] = []
-  const first =
-    series === null ? 0 : firstNotBelow((block) => BigInt.asUintN(64, series.max[block]), 0, groupCount, seriesId)
-  for (let block = first; block < groupCount; block++) {
-    if (series !== null && BigInt.asUintN(64, series.min[block]) > seriesId) break
-    if (times !== null && (times.max[block] < range.startNs || times.min[block] >= range.endNs)) continue
-    found.push(block)
+  let first = 0
+  for (let after = series === null ? 0 : groupCount; first < after;) {
+    const middle = (first + after) >>> 1
+    if (series!.max[middle] < seriesId) first = middle + 1
+    else after = middle
+  }
+  for (let block = first; block < groupCount && (series === null || series.min[block] <= seriesId); block++) {
+    if (times === null || (times.max[block] >= range.startNs && times.min[block] < range.endNs)) found.push(block)
   }
   return found
 }

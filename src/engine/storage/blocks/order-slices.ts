@@ -16,6 +16,15 @@ interface Part extends TimeSpan {
   readonly isDirty: boolean
 }
 
+/** Whether each slice begins after the one before has ended. The sources of a series mostly follow each other, even if their spans overlap. */
+export function areAscending(slices: readonly RowSlice[]): boolean {
+  for (let i = 1; i < slices.length; i++) {
+    const [before, after] = [slices[i - 1], slices[i]]
+    if (timeReader(before.times)(before.to - 1) >= timeReader(after.times)(after.from)) return false
+  }
+  return true
+}
+
 /** `slices`, and those that `merge` gets, begin with the oldest source. `dirtySpans` are ascending; see `SourceSet`. */
 export function* orderSlices(
   slices: readonly RowSlice[],

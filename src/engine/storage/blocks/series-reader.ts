@@ -16,19 +16,18 @@ import {
   filesOf,
   inTimeOrder,
   isRanked,
-  type MemtableSource,
   repeatsOf,
   type SourceSet,
   spanOf,
 } from '../source-set.js'
 import { reachesInto } from '../time-span.js'
 import { blocksOf } from './file-reader.js'
-import type { SeriesPlace, SeriesPlaces } from './locate-series.js'
+import type { SeriesPlaces } from './locate-series.js'
 import type { Lookup, Unneeded } from './lookup.js'
 import { type BlockContext, LookupBatch, type OpenFile } from './lookup-batch.js'
-import { orderSlices } from './order-slices.js'
-import { copyMemtableRows, findMemtableRows } from './read-memtable-series.js'
-import { type RowSlice, segmentOf, sliceOf } from './row-slice.js'
+import { MemtableBatch } from './memtable-batch.js'
+import { areAscending, orderSlices } from './order-slices.js'
+import { type RowSlice, segmentOf } from './row-slice.js'
 import { mergeSegments, type SeriesSegment } from './series-segment.js'
 import { sortByStamp } from './sort-by-stamp.js'
 
@@ -47,8 +46,8 @@ export interface GroupMember extends SeriesRows {
   isLast: boolean
 }
 
-/** The rows of a series in a row group, or the steps that copy them from a memtable. */
-type Part = Lookup | Steps<RowSlice | null>
+/** The rows of a series in a row group or a memtable. It has its slices when the batch is answered. */
+type Part = Pick<Lookup, 'slices'>
 
 const ALL_ROWS = Number.POSITIVE_INFINITY
 
@@ -69,8 +68,8 @@ export class SeriesReader {
   readonly #lookups: LookupBatch
   /** By age, the files that a range has reached. */
   readonly #files: OpenFile[] = []
-  /** By age, the block of a memtable that was copied last. The series come in the order of these blocks. */
-  readonly #copied: ({ readonly block: number; readonly rows: RowSlice } | undefined)[] = []
+  /** By age. Files have none. */
+  readonly #memtables: (MemtableBatch | undefined)[]
 
   constructor(context: BlockContext, byAge: SourceSet, request: ScanRequest, unneeded?: Unneeded) {
     // Places name their source by its position.
@@ -81,6 +80,9 @@ export class SeriesReader {
     this.#hasRepeats = set.dirtySpans.length > 0 && set.sources.some((source) => repeatsOf(source) !== null)
     this.#isSequential = areSequential(set.sources)
     this.#fields = isRanked(set) ? [...request.fields, STAMP_FIELD] : request.fields
+    this.#memtables = set.sources.map((source) =>
+      source.kind === 'memtable' ? new MemtableBatch(source, this.#fields) : undefined,
+    )
     const memtables = set.sources.filter(({ kind }) => kind === 'memtable')
     const copiedRowCount = estimateRows(memtables, request.range) + estimateDirtyRows(set)
     this.#copiedBytes = (8 * (this.#fields.length + 1) * copiedRowCount) / Math.max(1, context.tableSeriesCount)
@@ -135,35 +137,18 @@ export class SeriesReader {
       return places.of(series).map((place) => {
         const file = this.#files[place.age]
         if (file !== undefined) return this.#lookups.add(file, place.block, id, range, ALL_ROWS, place)
-        return this.#copyPlace(place, places)
+        return this.#memtables[place.age]!.addLocated(places.memtableBlocks[place.block], place)
       })
     }
     const parts: Part[] = []
     for (const age of ages) {
-      const [source, file] = [this.#set.sources[age], this.#files[age]]
-      if (source.kind === 'memtable') {
-        parts.push(this.#copySeries(source, series, id, range))
-      } else
+      const file = this.#files[age]
+      if (file === undefined) parts.push(this.#memtables[age]!.add(series, id, range))
+      else
         for (const block of blocksOf(file.layout, id, range))
           parts.push(this.#lookups.add(file, block, id, range, ALL_ROWS, null))
     }
     return parts
-  }
-
-  *#copySeries(source: MemtableSource, series: number, id: bigint, range: TimeRange): Steps<RowSlice | null> {
-    const { found } = yield* findMemtableRows(source, series, id, range, ALL_ROWS)
-    yield null
-    return found.length === 0 ? null : sliceOf(yield* copyMemtableRows(source, found, this.#fields))
-  }
-
-  *#copyPlace({ age, block, from, to }: SeriesPlace, { memtableBlocks }: SeriesPlaces): Steps<RowSlice> {
-    if (this.#copied[age]?.block !== block) {
-      const source = this.#set.sources[age] as MemtableSource
-      this.#copied[age] = { block, rows: sliceOf(yield* copyMemtableRows(source, memtableBlocks[block], this.#fields)) }
-      yield null
-    }
-    const { times, columns } = this.#copied[age].rows
-    return { times, columns, from, to }
   }
 
   async #answer<T extends SeriesRows>(batch: T[], parts: readonly Part[][]): Promise<T[]> {
@@ -173,13 +158,12 @@ export class SeriesReader {
   }
 
   *#join(batch: readonly SeriesRows[], parts: readonly Part[][]): Steps<void> {
+    for (const memtable of this.#memtables) if (memtable !== undefined) yield* memtable.run()
     for (let i = 0; i < batch.length; i++) {
       const slices: RowSlice[] = []
-      for (const part of parts[i]) {
-        for (const slice of 'slices' in part ? part.slices : [yield* part]) if (slice !== null) slices.push(slice)
-      }
+      for (const part of parts[i]) for (const slice of part.slices) slices.push(slice)
       batch[i].slices = slices
-      if (slices.length === 0 || (!this.#hasRepeats && (slices.length === 1 || this.#isSequential))) continue
+      if (slices.length === 0 || (!this.#hasRepeats && (this.#isSequential || areAscending(slices)))) continue
       batch[i].slices = yield* orderSlices(slices, this.#set.dirtySpans, (tangled) => this.#merge(tangled))
       yield null
     }

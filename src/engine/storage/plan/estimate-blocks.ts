@@ -24,8 +24,6 @@ export interface BlockEstimate {
   readonly byteCount: number
   readonly firstFieldBytes: number
   readonly groupBytesMax: number
-  /** The part of `byteCount` that is read by pages, and so stays out of the cache. */
-  readonly pagedBytes: number
   /** The strings of the largest block. */
   readonly blockStringBytesMax: number
 }
@@ -40,7 +38,6 @@ export async function estimateBlocks(
   const all = { rowCount: 0, blockCount: 0, decodedRowCount: 0, visitCount: 0, byteCount: 0, firstFieldBytes: 0 }
   const groupBytes = new Array<number>(groups.length).fill(0)
   let blockStringBytesMax = 0
-  let pagedBytes = 0
   let lookupCount = 0
   const seriesCount = countSeries(groups)
   const findColumns = columnFinder(fields)
@@ -78,7 +75,6 @@ export async function estimateBlocks(
       }
       if (lastGroupOf[block] !== group) groupBytes[group] += rowCount * rowBytes
       if (pageRows === null) lastGroupOf[block] = group
-      else pagedBytes += rowCount * rowBytes
       all.visitCount++
       all.rowCount += ownRows
     }
@@ -100,7 +96,6 @@ export async function estimateBlocks(
     if (group % LOOKUPS_PER_PAUSE === 0) await pause()
   }
   return {
-    pagedBytes,
     blockStringBytesMax,
     groupBytesMax: groupBytes.reduce((max, each) => Math.max(max, each), 0),
     ...all,

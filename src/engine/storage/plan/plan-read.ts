@@ -6,9 +6,9 @@
  */
 
 import { floorToInterval, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
+import { type Buckets, FOLDED_FUNCTIONS } from '../../query/operators/bucket-fold.js'
 import { type FixedWindow, isCalendar } from '../../query/operators/window.js'
 import type { AggregateCall, AggregateRequest, Peak, ScanRequest } from '../../query/scan.js'
-import { type Buckets, FOLDED_FUNCTIONS } from '../blocks/bucket-totals.js'
 import { CELL_BYTES } from '../blocks/sparse/call-totals.js'
 import { wantsOnlyEnds } from '../search-spans.js'
 import { isPushable } from '../sql/aggregate-by-sql.js'
@@ -26,6 +26,8 @@ export interface ReadFacts {
   readonly isFetchTooLarge?: boolean
   /** The share of the requested fields that a row has. It is measured only for aggregates of many fields. */
   readonly density?: number | undefined
+  /** The read completes kept buckets. Its few rows must not send it another way than those buckets have taken. */
+  readonly isBesideKept?: boolean
 }
 
 export interface BlocksPlan {
@@ -36,6 +38,13 @@ export interface BlocksPlan {
   readonly heldBytes: number
   /** Ascending. Each group is read in these parts of the range. Absent: at once. */
   readonly spans?: readonly TimeRange[]
+}
+
+export interface KernelPlan {
+  readonly kind: 'kernel'
+  readonly buckets: Buckets
+  /** The blocks do not fit into the cache. So the read takes the pages of each series, and decodes each row once. */
+  readonly isStreamed: boolean
 }
 
 export interface SparsePlan {
@@ -57,7 +66,7 @@ export type ScanPlan = { readonly reason: string } & (
 export type AggregatePlan = { readonly reason: string } & (
   | SparsePlan
   | { readonly kind: 'ends' }
-  | { readonly kind: 'kernel'; readonly buckets: Buckets }
+  | KernelPlan
   | { readonly kind: 'sql-aggregate' }
 )
 
@@ -85,6 +94,14 @@ const ABSENT_SERIES_PER_PLACE = 8
 
 export function needsFooters({ kind }: ReadPlan): boolean {
   return kind === 'blocks' || kind === 'peaks' || kind === 'kernel'
+}
+
+/** The estimate costs a lookup of each series in each file. It cannot object to the kernel if all numbers of the files fit into the cache. */
+export function needsEstimate({ fields }: ScanRequest, plan: ReadPlan, facts: ReadFacts): boolean {
+  if (plan.kind !== 'kernel') return needsFooters(plan)
+  const { sources, memory, isBesideKept } = facts
+  const isSmall = isBesideKept || 8 * (fields.length + 1) * sources.fileRowCount <= memory.cacheBytes
+  return !isSmall || fields.some(({ type }) => type === 'string')
 }
 
 /** Whether the read begins with `locateSeries`. */
@@ -131,7 +148,19 @@ export function planAggregate(request: AggregateRequest, facts: ReadFacts, limit
   if (fitsEnds) return { kind: 'ends', reason: 'only the first or last value of each series counts' }
   const objection = objectToCalls(request, facts, limits) ?? objectToKernel(request, buckets, facts, limits)
   if (objection !== null) return { kind: 'sql-aggregate', reason: objection }
-  return { kind: 'kernel', buckets, reason: 'the functions are simple, and the data fits into the column cache' }
+  const isStreamed = (facts.blocks?.byteCount ?? 0) > facts.memory.cacheBytes
+  return { kind: 'kernel', buckets, isStreamed, reason: 'the functions are simple' }
+}
+
+/** Whether the finished buckets of the request are worth keeping, and fit into the cache. */
+export function isWorthKeeping(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): boolean {
+  const { groups, sources, memory } = facts
+  if (request.window === null || sources.hasMixedTypes || objectToCalls(request, facts, limits) !== null) return false
+  const work = sources.rowCount + limits.copiedRowCost * sources.copiedRowCount
+  if (work < Math.max(limits.keptRowsMin, limits.keptSeriesRowsMin * groups.seriesCount)) return false
+  const { baseNs, count } = bucketsOf(request, facts)
+  const byteCount = 8 * (count * request.calls.length * request.groups.length + groups.seriesCount)
+  return baseNs > TIMESTAMP_NS_MIN && byteCount <= limits.keptShareMax * memory.cacheBytes
 }
 
 /** Whether storage should compute the aggregates. If not, it returns rows, and the operators compute them one group at a time. */
@@ -256,7 +285,8 @@ function fitsSparse(request: AggregateRequest, buckets: Buckets, facts: ReadFact
   if (facts.sources.hasMixedMemtables || (window !== null && buckets.baseNs <= TIMESTAMP_NS_MIN)) return false
   const totalsBytes = CELL_BYTES * buckets.count * request.groups.length * calls.length
   if (totalsBytes + groups.seriesCount * limits.lookupBytes > memory.freeBytes) return false
-  return calls.every((call) => FOLDED_FUNCTIONS.includes(call.function) && !addsBackwards(request, call))
+  const isFolded = ({ function: name }: AggregateCall) => FOLDED_FUNCTIONS.includes(name) && name !== 'spread'
+  return calls.every((call) => isFolded(call) && !addsBackwards(request, call))
 }
 
 /** InfluxDB adds floats in the order of the result, and the last digits show that. */
@@ -280,20 +310,18 @@ function objectToCalls(request: AggregateRequest, { groups }: ReadFacts, limits:
 }
 
 function objectToKernel(request: AggregateRequest, buckets: Buckets, facts: ReadFacts, limits: ReadLimits): Objection {
-  const { groups, sources, memory, blocks } = facts
+  const { sources, memory, blocks } = facts
   const totalCount = buckets.count * request.calls.length
   if (totalCount > limits.kernelGroupTotalsMax || totalCount * request.groups.length > limits.kernelTotalsMax) {
     return 'there are many buckets'
   }
   if (request.window !== null && buckets.baseNs <= TIMESTAMP_NS_MIN) return 'the first bucket begins before all times'
-  if (groups.seriesCount * sources.sourceCount > limits.fewLookups && !canLocate(facts, limits))
+  if (blocks !== null && blocks.blockStringBytesMax > limits.kernelStringBytesMax) return 'the strings are long'
+  if (facts.isBesideKept) return null
+  if (hasManyLookups(limits.fewLookups, facts, limits) && !canLocate(facts, limits))
     return 'there are many series or files'
-  if (sources.copiedRowCount >= limits.fewRows) return 'many rows are in memory, or may repeat a point'
-  if (blocks === null) return null
-  if (blocks.blockStringBytesMax > limits.kernelStringBytesMax) return 'the strings are long'
-  if (blocks.decodedRowCount * (request.fields.length + 1) > limits.kernelValuesMax) return 'there are many values'
-  const keptBytes = Math.max(blocks.byteCount - blocks.pagedBytes, blocks.groupBytesMax)
-  return keptBytes > memory.cacheBytes ? 'the blocks do not fit into the cache' : null
+  if (sources.copiedRowCount >= limits.kernelCopiedRowsMax) return 'many rows are in memory, or may repeat a point'
+  return decodesTooOften(memory.cacheBytes, facts, limits) ? MANY_DECODES : null
 }
 
 function bucketsOf(

@@ -51,8 +51,15 @@ export const READ_LIMITS = {
   kernelTotalsMax: 4_000_000,
   /** Buckets in local time are listed first. The operators take more of them. */
   listedBucketsMax: 8192,
-  /** Decoding this many values takes the event loop a tenth of a second. DuckDB has several threads for more. */
-  kernelValuesMax: 30_000_000,
+  /** Rows in memory, and those that may repeat a point, are copied one by one. Beyond this many, DuckDB is faster. */
+  kernelCopiedRowsMax: 500_000,
+  /** Copying a row takes as long as folding so many. */
+  copiedRowCost: 16,
+  /** With fewer rows, in all or in a series, reading both ends of the range takes as long as reading all of it. */
+  keptRowsMin: 50_000,
+  keptSeriesRowsMin: 512,
+  /** The finished buckets of one request may take this share of what a read may put into the cache. */
+  keptShareMax: 1 / 2,
   /** To count strings, the kernel needs their blocks. Larger ones would displace too much of the cache. */
   kernelStringBytesMax: 4 * 2 ** 20,
   /** For a percentile, DuckDB lists the values of all groups and cannot spill them. A million rows need 64 to 128 MiB. */

@@ -56,7 +56,6 @@ function caseOf({ request, groups, sources, memory, blocks }: Changes): [Aggrega
               blockCount: 160,
               decodedRowCount: 2e6,
               visitCount: 1160,
-              pagedBytes: 0,
               ...bytes,
               ...blocks,
             },
@@ -142,15 +141,16 @@ test.each<[string, Changes, string]>([
   ],
   ['a mode', { request: { calls: callsOf('mode') } }, 'operators'],
   ['floats that are added backwards', { request: { isDescending: true } }, 'sql-aggregate'],
-  ['blocks beyond the cache', { blocks: { byteCount: 65 * MIB } }, 'sql-aggregate'],
-  ['pages beyond the cache', { blocks: { byteCount: 65 * MIB, pagedBytes: 60 * MIB } }, 'kernel'],
+  ['one group beyond the cache', { blocks: { byteCount: 900 * MIB, groupBytesMax: 900 * MIB } }, 'kernel'],
+  ['short series that share blocks beyond the cache', { blocks: SHARED }, 'sql-aggregate'],
+  ['a spread', { request: { calls: callsOf('spread') } }, 'kernel'],
+  ['short-lived series', SHORT_LIVED, 'kernel'],
+  ['many long series', { groups: { seriesCount: 5000 }, sources: { fileRowCount: 4e6 } }, 'kernel'],
   [
-    'such pages in one group',
-    { blocks: { byteCount: 65 * MIB, pagedBytes: 65 * MIB, groupBytesMax: 65 * MIB } },
+    'many short series in large files',
+    { groups: { seriesCount: 1e5 }, sources: { fileRowCount: 1e8 } },
     'sql-aggregate',
   ],
-  ['short-lived series', SHORT_LIVED, 'kernel'],
-  ['many series in large files', { groups: { seriesCount: 5000 }, sources: { fileRowCount: 4e6 } }, 'sql-aggregate'],
 ])('an aggregate with %s', (_, changes, kind) => {
   const [request, facts] = caseOf(changes)
   const isPushed = isWorthAggregating(request, facts, READ_LIMITS)

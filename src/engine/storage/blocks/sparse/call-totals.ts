@@ -1,4 +1,4 @@
-/** The running result of one call in each cell, which is a bucket of a group. It computes `FOLDED_FUNCTIONS`, for fields of any type. */
+/** The running result of one call in each cell, which is a bucket of a group. It computes `FOLDED_FUNCTIONS` but `spread`, for fields of any type. */
 
 import { type Column, setValid } from '../../../domain/columns/column.js'
 import { missingColumn } from '../../../domain/columns/empty-column.js'

@@ -4,9 +4,10 @@ import { type Column, isValid, setValid } from '../../../../src/engine/domain/co
 import { ALL_TIME } from '../../../../src/engine/domain/time-range.js'
 import { finish } from '../../../../src/engine/domain/work/steps.js'
 import { kernelBytes } from '../../../../src/engine/kernel/kernel.js'
+import { BucketFold, type Buckets, FOLDED_FUNCTIONS } from '../../../../src/engine/query/operators/bucket-fold.js'
 import type { AggregateRequest, GroupAggregates } from '../../../../src/engine/query/scan.js'
+import { foldMembers } from '../../../../src/engine/storage/blocks/aggregate-in-kernel.js'
 import { blockTimesOf } from '../../../../src/engine/storage/blocks/block-times.js'
-import { FOLDED_FUNCTIONS, foldSlices } from '../../../../src/engine/storage/blocks/bucket-totals.js'
 import { compactColumn } from '../../../../src/engine/storage/blocks/compact-column.js'
 import type { RowSlice } from '../../../../src/engine/storage/blocks/row-slice.js'
 
@@ -36,14 +37,21 @@ function sliceOf(values: readonly (bigint | null)[]): RowSlice {
   return { times, columns: [compactColumn(column)], from: 1, to: values.length }
 }
 
-function rowsOf({ buckets, values }: GroupAggregates): unknown[][] {
+function foldSlices(slices: readonly RowSlice[], buckets: Buckets) {
+  const calls = FOLDED_FUNCTIONS.map((name) => ({ function: name, type: 'integer' as const }))
+  return foldMembers(new BucketFold(calls, buckets), [{ group: 0, slices, isLast: true }], REQUEST)
+}
+
+function rowsOf([aggregates]: readonly GroupAggregates[]): unknown[][] {
+  if (aggregates === undefined) return []
+  const { buckets, values } = aggregates
   return Array.from(buckets, (startNs, row) => [
     startNs,
     ...values.map((column) => (isValid(column.validity, row) ? column.values[row] : null)),
   ])
 }
 
-test('integers of every size give the exact count, sum, mean, least, greatest, first and last', async () => {
+test('integers of every size give the exact count, sum, mean, least, greatest, first, last and spread', async () => {
   const series = fc.constantFrom(7n, 15n, 31n, 63n).chain((bits) => {
     const value = fc.bigInt(-(2n ** bits), 2n ** bits - 1n)
     return fc.array(fc.option(value), { minLength: 2, maxLength: 70, size: 'max' })
@@ -57,20 +65,47 @@ test('integers of every size give the exact count, sum, mean, least, greatest, f
       if (inside.length === 0) return []
       const sum = inside.reduce((total, { value }) => total + value, 0n)
       const [first, last] = [1, -1].map((sign) => inside.toSorted((a, b) => sign * (a.row - b.row))[0].value)
+      const [least, greatest] = [inside.at(-1)!.value, inside[0].value]
       const totals = [BigInt(inside.length), BigInt.asIntN(64, sum), Number(sum) / inside.length]
-      return [[BigInt(bucket * 10 - 20), ...totals, inside.at(-1)!.value, inside[0].value, first, last]]
+      return [[BigInt(bucket * 10 - 20), ...totals, least, greatest, first, last, BigInt.asIntN(64, greatest - least)]]
     })
     const buckets = { baseNs: -20n, intervalNs: 10n, count: 7 }
-    expect(rowsOf(finish(foldSlices(0, all.map(sliceOf), REQUEST, buckets)))).toEqual(expected)
+    expect(rowsOf(finish(foldSlices(all.map(sliceOf), buckets)))).toEqual(expected)
   }
   await fc.assert(fc.property(fc.array(series, { maxLength: 5 }), check), { seed: 1, numRuns: 200 })
 })
 
 test('the totals stay right when others use the kernel between two steps', () => {
   const slice = sliceOf(Array.from({ length: 10_001 }, (_, row) => BigInt(row)))
-  const steps = foldSlices(0, new Array(20).fill(slice), REQUEST, { baseNs: -20n, intervalNs: 20_000n, count: 1 })
+  const steps = foldSlices(new Array(20).fill(slice), { baseNs: -20n, intervalNs: 20_000n, count: 1 })
   let step = steps.next()
   expect(step.done).toBe(false)
   for (; step.done !== true; step = steps.next()) kernelBytes().fill(7, 8, 100_000)
-  expect(rowsOf(step.value)).toEqual([[-20n, 200_000n, 1_000_100_000n, 5000.5, 1n, 10_000n, 1n, 10_000n]])
+  expect(rowsOf(step.value)).toEqual([[-20n, 200_000n, 1_000_100_000n, 5000.5, 1n, 10_000n, 1n, 10_000n, 9999n]])
+})
+
+test('times in equal steps get the same buckets as listed times, also at the ends of all time', async () => {
+  const wide = fc.bigInt(0n, 62n).chain((bits) => fc.bigInt(0n, 2n ** bits))
+  const check = (firstNs: bigint, stepNs: bigint, intervalNs: bigint, leadNs: bigint): void => {
+    const all = Array.from({ length: 200 }, (_, row) => firstNs + BigInt(row) * stepNs)
+    const listed = BigInt64Array.from(all.filter((timeNs) => timeNs < ALL_TIME.endNs))
+    const columns = [{ type: 'integer' as const, values: listed.map((_, row) => BigInt(row)), validity: null }]
+    const runs = { starts: Uint32Array.of(0), steps: BigInt64Array.of(stepNs) }
+    const baseNs = firstNs - (leadNs % intervalNs)
+    const count = Math.min(300, Number((listed.at(-1)! - baseNs) / intervalNs) + 1)
+    const [bySteps, byList] = [runs, null].map((each) => {
+      const slice = { times: { byteCount: 0, values: listed, runs: each }, columns, from: 0, to: listed.length }
+      return rowsOf(finish(foldSlices([slice], { baseNs, intervalNs, count })))
+    })
+    expect(bySteps).toEqual(byList)
+  }
+  const firsts = fc.bigInt(-(2n ** 62n), 2n ** 62n)
+  const property = fc.property(
+    firsts,
+    wide,
+    wide.map((ns) => ns + 1n),
+    wide,
+    check,
+  )
+  await fc.assert(property, { seed: 1, numRuns: 500 })
 })

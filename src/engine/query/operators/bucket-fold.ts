@@ -1,0 +1,185 @@
+/**
+ * Aggregates the rows of one group after the other in the kernel. The series are not merged by time, integers stay as narrow as they
+ * come, and no value becomes an object. Each bucket adds its values in the order in which they arrive.
+ *
+ * The kernel's memory has the starts of the buckets, then the totals of each call, then the rows that are being added.
+ */
+
+import { type Column, type ColumnType, validityWordCount } from '../../domain/columns/column.js'
+import { KERNEL_START, kernel, kernelBytes, kernelWords, place, placeAfter, placeValues } from '../../kernel/kernel.js'
+import type { GroupAggregates, PushableFunction } from '../scan.js'
+import { sliceValidity } from './column-slice.js'
+import { reducedType } from './reduce.js'
+
+/** In the order of the kernel's numbers. */
+export const FOLDED_FUNCTIONS: readonly PushableFunction[] = [
+  'count',
+  'sum',
+  'mean',
+  'min',
+  'max',
+  'first',
+  'last',
+  'spread',
+]
+
+/** Add at most so many rows at once, so that they stay in the processor's cache. */
+export const FOLDED_ROWS_MAX = 8192
+
+const TOTAL_BYTES = 24
+/** About a millisecond. */
+const VALUES_PER_STEP = 500_000
+/** Handing a column to the kernel takes as long as adding so many values. */
+const VALUES_PER_COLUMN = 200
+
+/** Every row lies in one of them. The first starts at `baseNs`, and the last has no end. */
+export type Buckets = { readonly baseNs: bigint; readonly count: number } & (
+  | { readonly intervalNs: bigint }
+  | { readonly starts: BigInt64Array }
+)
+
+/** The function is one of `FOLDED_FUNCTIONS`. Except for `count`, the type is float or integer. */
+export interface FoldedCall {
+  readonly function: PushableFunction
+  readonly type: ColumnType
+}
+
+/** Integers may be in a narrower array than 64 bits. */
+export interface FoldedColumn extends Pick<Column, 'validity'> {
+  readonly values: unknown
+}
+
+export type FoldedBuckets = Pick<GroupAggregates, 'rowCount' | 'buckets' | 'values'>
+
+export class BucketFold {
+  readonly #calls: readonly FoldedCall[]
+  readonly #kinds: readonly number[]
+  readonly #buckets: Buckets
+  /** The first place after the totals. */
+  readonly #free: number
+  /** Whether the kernel has the totals of the open group. Otherwise `#parked` has them, or the group has no row yet. */
+  #isPlaced = false
+  #parked: Uint8Array | null = null
+  /** Of the rows whose times were set last. */
+  #rowCount = 0
+  #valuesAt = 0
+  #valueCount = 0
+  /** The buckets of the last group. Most groups have the same, and then share the array. */
+  #listed = { numbers: new Int32Array(0), starts: new BigInt64Array(0) }
+
+  constructor(calls: readonly FoldedCall[], buckets: Buckets) {
+    this.#calls = calls
+    this.#kinds = calls.map((call) => FOLDED_FUNCTIONS.indexOf(call.function))
+    this.#buckets = buckets
+    this.#free = placeAfter(this.#totalsOf(calls.length), 0)
+  }
+
+  /** Whether the caller should `park` and pause. */
+  get isStepDone(): boolean {
+    return this.#valueCount >= VALUES_PER_STEP
+  }
+
+  /** Call it before anything else may use the kernel. Times have to be set again afterwards. */
+  park(): void {
+    if (this.#isPlaced) this.#parked = kernelBytes().slice(KERNEL_START, this.#free)
+    this.#isPlaced = false
+    this.#valueCount = 0
+  }
+
+  /** Begins rows with ascending times. `placeTimes` writes these into the kernel's memory, and returns the next free place. */
+  setTimes(rowCount: number, placeTimes: (at: number) => number): void {
+    this.#place()
+    const runsAt = placeTimes(this.#free)
+    this.#begin(rowCount, runsAt)
+    kernel.findBuckets(this.#free, rowCount, KERNEL_START, this.#buckets.count, runsAt)
+  }
+
+  /** Begins rows with the times `firstNs + (skippedCount + i) * stepNs`. */
+  setSteps(rowCount: number, firstNs: bigint, stepNs: bigint, skippedCount: number): void {
+    this.#place()
+    this.#begin(rowCount, this.#free)
+    kernel.findStepBuckets(firstNs, stepNs, skippedCount, rowCount, KERNEL_START, this.#buckets.count, this.#free)
+  }
+
+  /** Adds the values of these rows to a call. They begin at `from` in a column of the call's type. */
+  add(call: number, column: FoldedColumn, from: number): void {
+    const { function: name, type } = this.#calls[call]
+    const to = from + this.#rowCount
+    const values = column.values as Float64Array
+    const presenceAt = name === 'count' ? this.#valuesAt : placeValues(values, from, to, this.#valuesAt)
+    const presence = sliceValidity(column.validity, from, to)
+    if (presence !== null) placeValues(presence, 0, presence.length, presenceAt)
+    const size = type === 'integer' ? values.BYTES_PER_ELEMENT : 0
+    kernel.foldRows(this.#kinds[call], this.#valuesAt, size, presence === null ? 0 : presenceAt, this.#totalsOf(call))
+    this.#valueCount += this.#rowCount + VALUES_PER_COLUMN
+  }
+
+  /** Ends the group. Returns its buckets in which any call has a value, or null when there is none. */
+  take(): FoldedBuckets | null {
+    if (!this.#isPlaced && this.#parked === null) return null
+    this.#place()
+    this.#isPlaced = false
+    const { count } = this.#buckets
+    const startsAt = placeAfter(this.#free, count * 4)
+    const valuesAt = placeAfter(startsAt, count * 8)
+    const presenceAt = placeAfter(valuesAt, count * 8)
+    placeAfter(presenceAt, validityWordCount(count) * 4)
+    const callCount = this.#calls.length
+    const rowCount = kernel.listBuckets(this.#totalsOf(0), callCount, count, KERNEL_START, this.#free, startsAt)
+    this.#valueCount += count * callCount
+    if (rowCount === 0) return null
+    const values = this.#calls.map((_, call) => this.#finish(call, rowCount, valuesAt, presenceAt))
+    return { rowCount, buckets: this.#startsOf(rowCount, startsAt), values }
+  }
+
+  #totalsOf(call: number): number {
+    return KERNEL_START + this.#buckets.count * (8 + call * TOTAL_BYTES)
+  }
+
+  #place(): void {
+    if (this.#isPlaced) return
+    const buckets = this.#buckets
+    if (this.#parked !== null) place(this.#parked, KERNEL_START)
+    else {
+      if ('starts' in buckets) placeValues(buckets.starts, 0, buckets.count, KERNEL_START)
+      else kernel.fillSteps(KERNEL_START, buckets.count, buckets.baseNs, buckets.intervalNs)
+      kernelBytes().fill(0, this.#totalsOf(0), this.#free)
+    }
+    this.#parked = null
+    this.#isPlaced = true
+  }
+
+  #begin(rowCount: number, runsAt: number): void {
+    this.#rowCount = rowCount
+    this.#valuesAt = placeAfter(runsAt, rowCount * 8)
+    this.#valueCount += VALUES_PER_COLUMN
+  }
+
+  /** Short columns share Node's pool, because making a buffer takes longer than filling it. */
+  #finish(call: number, rowCount: number, valuesAt: number, presenceAt: number): Column {
+    const { function: name, type: inputType } = this.#calls[call]
+    const [kind, totals] = [this.#kinds[call], this.#totalsOf(call)]
+    const found = kernel.finishTotals(kind, inputType === 'float', totals, this.#free, rowCount, valuesAt, presenceAt)
+    const { buffer, byteOffset } = Buffer.from(kernelBytes().subarray(valuesAt, valuesAt + 8 * rowCount))
+    const type = reducedType(name, inputType)
+    const values = new (type === 'float' ? Float64Array : BigInt64Array)(buffer, byteOffset, rowCount)
+    if (found === rowCount) return { type, values, validity: null } as Column
+    const validity = new Uint32Array(kernelBytes().buffer, presenceAt, validityWordCount(rowCount)).slice()
+    return { type, values, validity } as Column
+  }
+
+  #startsOf(rowCount: number, startsAt: number): BigInt64Array {
+    const [words, numbersAt] = [kernelWords(), this.#free / 4]
+    if (!isAt(this.#listed.numbers, words, numbersAt, rowCount)) {
+      const starts = new BigInt64Array(words.buffer, startsAt, rowCount).slice()
+      this.#listed = { numbers: words.slice(numbersAt, numbersAt + rowCount), starts }
+    }
+    return this.#listed.starts
+  }
+}
+
+function isAt(numbers: Int32Array, words: Int32Array, at: number, count: number): boolean {
+  if (numbers.length !== count) return false
+  for (let i = 0; i < count; i++) if (numbers[i] !== words[at + i]) return false
+  return true
+}

@@ -1,0 +1,188 @@
+/**
+ * Keeps the finished buckets of aggregates that are asked again, such as the panels of an open dashboard. An entry remembers its sources.
+ * The next read compares them with its own (compare-sources.ts), and reads only the buckets that may differ, and the partial ones at both
+ * ends. So an entry is never stale. It has only whole results, because joined partial sums would have other last digits.
+ *
+ * A key is only a hint: an entry also has the series of each group, and serves no others (group-ids.ts). Entries live in the column cache.
+ */
+
+import { coarsenRanges, rangeSetOf, subtractRanges } from '../../domain/range-set.js'
+import { tableKey } from '../../domain/table-name.js'
+import { intersection, type TimeRange } from '../../domain/time-range.js'
+import { finishWith } from '../../domain/work/steps.js'
+import { bucketEnd, bucketStart, printLength, type Window } from '../../query/operators/window.js'
+import type { AggregateRequest, GroupAggregates } from '../../query/scan.js'
+import type { ColumnCache } from '../blocks/column-cache.js'
+import type { CacheEntry } from '../blocks/newest-entries.js'
+import type { OpenRead, Results } from '../open-read.js'
+import { clipToSources } from '../source-set.js'
+import { compareSources, type SeenSource, seeSource } from './compare-sources.js'
+import { type GroupIds, listGroupIds, matchGroups } from './group-ids.js'
+import { identityOf } from './identity-of.js'
+import { type BucketPart, type ByGroup, bucketJoiner } from './join-buckets.js'
+
+interface Entry extends CacheEntry {
+  /** Whole buckets. The results may have further ones, which do not count. */
+  readonly range: TimeRange
+  /** Null after the first visit: most requests never come again. */
+  readonly content: Content | null
+  /** See `forgetUnused`. */
+  readonly round: number
+}
+
+interface Content {
+  readonly ids: GroupIds
+  readonly sources: readonly SeenSource[]
+  readonly results: ByGroup
+  readonly byteCount: number
+}
+
+/** Reads the request, or a part of its range and groups, from the pinned sources. */
+export type ReadAggregates = (part: AggregateRequest) => Promise<Results<GroupAggregates>>
+
+/** The keys of the column cache begin with the id of a file. No file has this one. */
+const OWNER = { id: 0, maxNs: 0n }
+/** Each read costs a lookup of each series. So changed buckets are read in at most so many ranges. */
+const CHANGED_RANGES_MAX = 3
+/** The objects around the arrays of a group, or of a source. */
+const OBJECT_BYTES = 400
+
+export class KeptBuckets {
+  readonly #cache: ColumnCache<CacheEntry>
+  #round = 0
+
+  constructor(cache: ColumnCache<CacheEntry>) {
+    this.#cache = cache
+  }
+
+  /** The request has a window, no filter, and calls whose results are floats or integers. */
+  async *read(request: AggregateRequest, open: OpenRead, read: ReadAggregates): AsyncGenerator<GroupAggregates> {
+    const { set, groups, context } = open
+    const window = request.window!
+    const stored = clipToSources(set.sources, request.range)
+    if (stored === null) return
+    const range = wholeBuckets(window, stored)
+    const ids = listGroupIds(request.groups, groups.seriesCount, context.seriesTable)
+    const key = keyOf(request, range, ids)
+    const entry = this.#cache.get(key) as Entry | undefined
+    const shared = entry && intersection(entry.range, range)
+    if (shared === undefined || 2n * lengthOf(shared) <= lengthOf(range) || lengthOf(range) <= 0n) {
+      this.#put(key, range, null)
+      return yield* await read(request)
+    }
+    const sources = set.sources.map(seeSource)
+    const known = entry!.content
+    const changed =
+      known && (await finishWith(compareSources(known.sources, set.sources, shared, window), context.pause))
+    const kept = changed === null ? [] : subtractRanges([shared], aroundBuckets(window, changed, shared))
+    const matches = kept.length === 0 ? null : matchGroups(known!.ids, ids)
+    const results: (GroupAggregates | undefined)[] = new Array(request.groups.length)
+    if (matches === null || !matches.some((match) => match >= 0)) {
+      for await (const each of await read(request)) yield (results[each.group] = each)
+      return this.#put(key, range, contentOf(ids, sources, results))
+    }
+    open.onPlan?.({ table: request.table, kind: 'kept', reason: 'the sources of finished buckets have not changed' })
+    const earlier = await readUnmatched(request, known!.results, matches, read)
+    const join = bucketJoiner(await readAround(request, subtractRanges([stored], kept), kept, earlier, read))
+    // Without a new bucket, the entry keeps its arrays. The copies then die young.
+    const isSame = subtractRanges([range], kept).length === 0 && matches.every((match, group) => match === group)
+    for (let group = 0; group < results.length; group++) {
+      const joined = join(group)
+      if (!isSame) results[group] = joined
+      if (joined !== undefined) yield joined
+    }
+    this.#put(key, range, isSame ? { ...known!, sources } : contentOf(ids, sources, results))
+  }
+
+  /** Removes the entries that no read has used since the last call. */
+  forgetUnused(): void {
+    this.#cache.forget(OWNER, (key) => (this.#cache.get(key) as Entry).round === this.#round)
+    this.#round++
+  }
+
+  #put(key: string, range: TimeRange, content: Content | null): void {
+    const byteCount =
+      2 * key.length + (content === null ? 0 : content.byteCount + OBJECT_BYTES * content.sources.length)
+    const entry: Entry = { range, content, byteCount, round: this.#round }
+    this.#cache.replace(key, entry)
+  }
+}
+
+/** Has everything that the results depend on, apart from sources, range and series. The rest tells similar panels apart. */
+function keyOf(request: AggregateRequest, range: TimeRange, { halves, minHash }: GroupIds): string {
+  const { table, fields, calls, groups, isDescending, isForecast } = request
+  const window = request.window!
+  const buckets = `${printLength(window)} ${window.offsetNs} ${window.zoneOffset && identityOf(window.zoneOffset)}`
+  const sizes = [groups.length, halves.length, Number(lengthOf(range))].map((size) => Math.round(Math.log2(size)))
+  const what = JSON.stringify([tableKey(table), fields, calls, isDescending, isForecast])
+  return `${OWNER.id}/${what} ${buckets} ${minHash} ${sizes}`
+}
+
+function lengthOf({ startNs, endNs }: TimeRange): bigint {
+  return endNs - startNs
+}
+
+/** The buckets that lie wholly in the range. The result is empty or reversed when there is none. */
+function wholeBuckets(window: Window, { startNs, endNs }: TimeRange): TimeRange {
+  const isAligned = bucketStart(window, startNs) === startNs
+  return { startNs: isAligned ? startNs : bucketEnd(window, startNs), endNs: bucketStart(window, endNs) }
+}
+
+/** The buckets within `bounds` that any of the ranges touches, and perhaps those between them. */
+function aroundBuckets(window: Window, ranges: readonly TimeRange[], bounds: TimeRange) {
+  const touched = rangeSetOf(ranges.map((range) => intersection(range, bounds)))
+  const widened = coarsenRanges(touched, CHANGED_RANGES_MAX).map(({ startNs, endNs }) => ({
+    startNs: bucketStart(window, startNs),
+    endNs: bucketEnd(window, endNs - 1n),
+  }))
+  return rangeSetOf(widened)
+}
+
+/** Returns the kept results by the groups of this request. A group with other series than before is read whole. */
+async function readUnmatched(request: AggregateRequest, kept: ByGroup, matches: Int32Array, read: ReadAggregates) {
+  const results: (GroupAggregates | undefined)[] = []
+  const unmatched: number[] = []
+  for (let group = 0; group < matches.length; group++) {
+    results.push(matches[group] < 0 ? undefined : kept[matches[group]])
+    if (matches[group] < 0) unmatched.push(group)
+  }
+  if (unmatched.length === 0) return results
+  const groups = unmatched.map((group) => request.groups[group])
+  for await (const each of await read({ ...request, groups })) results[unmatched[each.group]] = each
+  return results
+}
+
+/** Reads the fresh ranges, and returns them with the kept ones in the order of time. */
+async function readAround(
+  request: AggregateRequest,
+  fresh: readonly TimeRange[],
+  kept: readonly TimeRange[],
+  earlier: ByGroup,
+  read: ReadAggregates,
+): Promise<BucketPart[]> {
+  const parts: BucketPart[] = []
+  for (const range of [...fresh, ...kept].sort((a, b) => (a.startNs < b.startNs ? -1 : 1))) {
+    if (kept.includes(range)) {
+      parts.push({ groups: earlier, range })
+      continue
+    }
+    const groups: GroupAggregates[] = new Array(request.groups.length)
+    for await (const each of await read({ ...request, range })) groups[each.group] = each
+    parts.push({ groups, range: null })
+  }
+  return parts
+}
+
+/** Counts whole buffers, because a view keeps its buffer alive. */
+function contentOf(ids: GroupIds, sources: readonly SeenSource[], results: ByGroup): Content {
+  const buffers = new Set<ArrayBufferLike>()
+  let byteCount = ids.halves.byteLength + ids.starts.byteLength
+  for (const each of results) {
+    if (each === undefined) continue
+    byteCount += OBJECT_BYTES * each.values.length
+    buffers.add(each.buckets.buffer)
+    for (const { values } of each.values) buffers.add((values as Float64Array).buffer)
+  }
+  for (const { byteLength } of buffers) byteCount += byteLength
+  return { ids, sources, results, byteCount }
+}
