@@ -86,6 +86,16 @@ export interface Kernel {
     runs: number,
   ): void
   foldRows(kind: number, values: number, size: number, presence: number, totals: number): void
+  subtractRows(
+    times: number,
+    values: number,
+    hasFloats: boolean,
+    presence: number,
+    count: number,
+    unit: number,
+    isNonNegative: boolean,
+    state: number,
+  ): number
   listBuckets(
     totals: number,
     callCount: number,

@@ -6,6 +6,7 @@
  */
 
 import { type Column, type ColumnType, validityWordCount } from '../../domain/columns/column.js'
+import { pooledValues } from '../../domain/columns/pooled-values.js'
 import { KERNEL_START, kernel, kernelBytes, kernelWords, place, placeAfter, placeValues } from '../../kernel/kernel.js'
 import type { GroupAggregates, PushableFunction } from '../scan.js'
 import { sliceValidity } from './column-slice.js'
@@ -155,14 +156,12 @@ export class BucketFold {
     this.#valueCount += VALUES_PER_COLUMN
   }
 
-  /** Short columns share Node's pool, because making a buffer takes longer than filling it. */
   #finish(call: number, rowCount: number, valuesAt: number, presenceAt: number): Column {
     const { function: name, type: inputType } = this.#calls[call]
     const [kind, totals] = [this.#kinds[call], this.#totalsOf(call)]
     const found = kernel.finishTotals(kind, inputType === 'float', totals, this.#free, rowCount, valuesAt, presenceAt)
-    const { buffer, byteOffset } = Buffer.from(kernelBytes().subarray(valuesAt, valuesAt + 8 * rowCount))
-    const type = reducedType(name, inputType)
-    const values = new (type === 'float' ? Float64Array : BigInt64Array)(buffer, byteOffset, rowCount)
+    const type = reducedType(name, inputType) as 'float' | 'integer'
+    const values = pooledValues(type, rowCount, kernelBytes(), valuesAt)
     if (found === rowCount) return { type, values, validity: null } as Column
     const validity = new Uint32Array(kernelBytes().buffer, presenceAt, validityWordCount(rowCount)).slice()
     return { type, values, validity } as Column

@@ -8,6 +8,7 @@ import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { toInteger, toUnsigned } from '../../domain/columns/cast-column.js'
 import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import { emptyColumn } from '../../domain/columns/empty-column.js'
+import { pooledValues } from '../../domain/columns/pooled-values.js'
 import type { Pieces } from '../../domain/work/steps.js'
 import type { FillMode } from '../../influxql/ast.js'
 import { KERNEL_START, kernel, kernelBytes, placeAfter } from '../../kernel/kernel.js'
@@ -128,9 +129,7 @@ function fillNull({ column }: Series, { points, validity, runs }: GridStretch): 
   const { type, values } = column
   const hasNumbers = (type === 'float' || type === 'integer') && column.validity === null
   if (!hasNumbers || runs.length * RUN_ROWS_MIN > 3 * points.length) return gatherColumn(column, points)
-  const { buffer, byteOffset } = Buffer.allocUnsafe(8 * points.length)
-  const filled = new (type === 'float' ? Float64Array : BigInt64Array)(buffer, byteOffset, points.length)
-  new Uint8Array(buffer, byteOffset, 8 * points.length).fill(0)
+  const filled = pooledValues(type, points.length).fill((type === 'float' ? 0 : 0n) as never)
   for (let i = 0; i < runs.length; i += 3) filled.set(values.subarray(runs[i + 1], runs[i + 2]) as never, runs[i])
   return { type, values: filled, validity } as Column
 }

@@ -91,7 +91,7 @@ export function transformPoints(
   if (spec.kind === 'indicator' || !(spec.function in DIFFERENCES)) return transformEach(points, spec, context)
   const { isRate, isNonNegative } = DIFFERENCES[spec.function as keyof typeof DIFFERENCES]
   const unit = (context.isDescending ? -1 : 1) * Number(spec.unitNs)
-  return differencePoints(points, { unit: isRate ? unit : null, isNonNegative })
+  return differencePoints(points, { unit: isRate ? unit : 0, isNonNegative })
 }
 
 function* transformEach(

@@ -2,6 +2,7 @@
 
 import { firstNotBelow } from '../../domain/collections/first-not-below.js'
 import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
+import { pooledValues } from '../../domain/columns/pooled-values.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import type { GroupAggregates } from '../../query/scan.js'
 
@@ -48,10 +49,8 @@ function cutOf(aggregates: GroupAggregates | undefined, range: TimeRange | null)
   return { source, from, to: firstNotBelow((row) => source[row], from, rowCount, range.endNs) }
 }
 
-/** Short columns share Node's pool, because making a buffer takes longer than filling it. */
 function joinColumn(type: Column['type'], cuts: readonly Cut[], columnOf: (part: number) => Column, rowCount: number) {
-  const { buffer, byteOffset } = Buffer.allocUnsafe(8 * rowCount)
-  const values = new (type === 'float' ? Float64Array : BigInt64Array)(buffer, byteOffset, rowCount)
+  const values = pooledValues(type as 'float' | 'integer', rowCount)
   copyCuts(cuts, (i) => columnOf(i).values as typeof values, values)
   const isComplete = cuts.every(({ from, to }, i) => from === to || columnOf(i).validity === null)
   return { type, values, validity: isComplete ? null : joinValidity(cuts, columnOf, rowCount) } as Column
