@@ -39,8 +39,8 @@ export const BY_SQL = {
   sparseFieldsMin: Number.POSITIVE_INFINITY,
 }
 
-/** Limits with which even a few rows get kept buckets. */
-export const KEEP_ALL = { keptRowsMin: 0, keptSeriesRowsMin: 0 }
+/** Limits with which even a few rows use the result cache. */
+export const CACHE_ALL = { cachedRowsMin: 0, cachedSeriesRowsMin: 0 }
 
 /** Limits with which the block reader takes single pages wherever a file has them. */
 export const BY_PAGES = { pagedShareMax: Number.POSITIVE_INFINITY, boughtShareMax: 0 }

@@ -25,9 +25,9 @@ test('after any history, every reader of one node agrees with the model', timeou
   expect(STEP_KINDS.filter((kind) => !done.has(kind))).toEqual([])
   expect([...takenWays].sort()).toEqual([
     'blocks',
+    'cached',
     'ends',
     'first-rows',
-    'kept',
     'kernel',
     'peaks',
     'sparse',

@@ -19,8 +19,8 @@ import type { FileReader } from './blocks/file-reader.js'
 import type { ColdOptions } from './cold/cold-files.js'
 import type { FileFaults, StoredFiles } from './files/stored-files.js'
 import type { Generations } from './generations.js'
-import type { KeptBuckets } from './kept/kept-buckets.js'
 import type { ReadLimits } from './plan/read-limits.js'
+import type { ResultCache } from './result-cache/result-cache.js'
 import type { Tables } from './tables.js'
 import type { FileIdentity, FilesWriter } from './write/files-writer.js'
 
@@ -75,7 +75,7 @@ export interface StorageParts {
   readonly generations: Generations
   readonly files: StoredFiles
   readonly fileReader: FileReader
-  readonly keptBuckets: KeptBuckets
+  readonly resultCache: ResultCache
   readonly filesWriter: FilesWriter
   /** Returns a name for a table inside DuckDB. */
   readonly nextTableName: () => string

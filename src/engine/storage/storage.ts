@@ -25,8 +25,8 @@ import { checkTables } from './check-tables.js'
 import { EmptiedFolders } from './files/emptied-folders.js'
 import { type FileHold, StoredFiles } from './files/stored-files.js'
 import { Generations } from './generations.js'
-import { KeptBuckets } from './kept/kept-buckets.js'
 import { makePauses } from './pacer.js'
+import { ResultCache } from './result-cache/result-cache.js'
 import { OWN_TABLE_PREFIX } from './sql/open-relation.js'
 import { unknownSeriesIn } from './sql/series-in-files.js'
 import type { StorageOptions, StorageParts } from './storage-parts.js'
@@ -367,8 +367,8 @@ export class Storage {
 
   /** Takes the columns and buckets that no query has read since the last call out of the cache. */
   async forgetUnusedColumns(): Promise<void> {
-    const { fileReader, keptBuckets, tables, pause } = this.#parts
-    keptBuckets.forgetUnused()
+    const { fileReader, resultCache, tables, pause } = this.#parts
+    resultCache.forgetUnused()
     fileReader.use.endRound()
     for (const { files } of [...tables.withFiles()]) {
       for (const file of files) fileReader.forgetUnused(file)
@@ -437,7 +437,7 @@ export class Storage {
       generations: new Generations({ duckdb, monotonicMs, seriesTableOf, nextTableName, pause, logFault }),
       files,
       fileReader,
-      keptBuckets: new KeptBuckets(this.#cache),
+      resultCache: new ResultCache(this.#cache),
       filesWriter: new FilesWriter({
         pathOf: (file) => files.pathOf(file),
         folderLayout: () => this.#parts.options.folderLayout?.(),

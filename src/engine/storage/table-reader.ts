@@ -54,7 +54,7 @@ import { estimateBlocks, weighStrings } from './plan/estimate-blocks.js'
 import { planLargeScan } from './plan/plan-large-scan.js'
 import {
   isWorthAggregating,
-  isWorthKeeping,
+  isWorthCaching,
   mayFitInSpans,
   needsEstimate,
   needsFooters,
@@ -93,7 +93,7 @@ import type { TableState } from './table-state.js'
 const SEARCHED_BYTES_MIN = 2 ** 25
 
 /** The facts that a caller adds to those of the sources. */
-type KnownFacts = Pick<ReadFacts, 'density' | 'isBesideKept'>
+type KnownFacts = Pick<ReadFacts, 'density' | 'isBesideCached'>
 
 /** Sources that are valid until `release`. */
 interface HeldSources {
@@ -156,18 +156,18 @@ export class TableReader implements Scanner {
     if (search !== null)
       return this.#read(request, groups, signal, onPlan, (read) => this.#searchEnds(request, read, search))
     if (!isWorthAggregating(request, facts, readLimits)) return null
-    const isKept = isWorthKeeping(request, facts, readLimits)
+    const isCached = isWorthCaching(request, facts, readLimits)
     return this.#read(request, groups, signal, onPlan, (read) => {
-      if (!isKept) return readNarrowed(request, read, (part, ofPart) => this.#aggregate(part, ofPart, { density }))
-      return this.#parts.keptBuckets.read(request, read, (part) =>
+      if (!isCached) return readNarrowed(request, read, (part, ofPart) => this.#aggregate(part, ofPart, { density }))
+      return this.#parts.resultCache.read(request, read, (part) =>
         part === request
           ? this.#aggregate(request, read, { density })
-          : this.#aggregateBesideKept(part, read, { density, isBesideKept: true }),
+          : this.#aggregateBesideCached(part, read, { density, isBesideCached: true }),
       )
     })
   }
 
-  async #aggregateBesideKept(part: AggregateRequest, read: OpenRead, known: KnownFacts) {
+  async #aggregateBesideCached(part: AggregateRequest, read: OpenRead, known: KnownFacts) {
     const set = selectSources(read.set.sources, part.range)
     if (set.sources.length === 0) return []
     const groups = await surveyGroups(part.groups, read.context.pause)

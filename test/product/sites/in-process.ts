@@ -15,7 +15,7 @@ import { hasWal } from '../../../src/engine/wal/wal-folder.js'
 import { openTierStore } from '../../../src/object-store/tier-store.js'
 import { openServerFor, type TestServer } from '../../daemon/http/open-test-server.js'
 import { openTestPostgres } from '../../daemon/postgres/open-test-postgres.js'
-import { BY_PAGES, BY_SQL, IN_SPANS, KEEP_ALL, testEngineOptions } from '../../engine/open-test-engine.js'
+import { BY_PAGES, BY_SQL, CACHE_ALL, IN_SPANS, testEngineOptions } from '../../engine/open-test-engine.js'
 import { makeOldWal } from '../../engine/wal/make-old-wal.js'
 import { type Answer, askPostgres } from '../client.js'
 import type { Place, Site, SiteClock, World } from './site.js'
@@ -110,7 +110,7 @@ class InProcessSite implements Site {
       uptimeMs: () => uptime() * 1000,
       randomBytes,
       hasHousekeeping: false,
-      readLimits: { ...READ_LIMITS[tuning % READ_LIMITS.length], ...(tuning % 17 < 9 && BY_PAGES), ...KEEP_ALL },
+      readLimits: { ...READ_LIMITS[tuning % READ_LIMITS.length], ...(tuning % 17 < 9 && BY_PAGES), ...CACHE_ALL },
       ...WRITERS[tuning % WRITERS.length],
       columnCacheBytesMax: CACHE_BYTES[tuning % CACHE_BYTES.length],
       layout,

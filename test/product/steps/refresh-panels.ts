@@ -1,13 +1,13 @@
 /** An open dashboard, which asks after each step. Its functions are exact, so each way of reading gives the same digits. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { withoutKeptBuckets } from '../../engine/storage/without-kept-buckets.js'
+import { withoutResultCache } from '../../engine/storage/without-result-cache.js'
 import { ask } from '../client.js'
 import { GROUP_COUNT } from '../history.js'
 import { printDuration } from '../print-statement.js'
 import type { Run } from '../run.js'
 
-/** Only an engine in this process can be asked without its kept buckets. */
+/** Only an engine in this process can be asked without its result cache. */
 export async function refreshPanels({ site, setting, underWay }: Run): Promise<void> {
   // Waiting for an answer would let a flush or merge end before the step that it should meet.
   if (site.isSelfRunning || site.shards !== undefined || underWay.length > 0) return
@@ -19,6 +19,7 @@ export async function refreshPanels({ site, setting, underWay }: Run): Promise<v
     `SELECT min(v::float), last(f) FROM mem WHERE ${bounds} GROUP BY ${buckets} fill(none)`,
   ]
   const answers = () => ask(site.urls[0], 'db', panels).catch((error: Error) => error.message)
-  const [found, wanted] = [await answers(), await withoutKeptBuckets(answers)]
-  if (!isDeepStrictEqual(found, wanted)) throw new Error(`${panels.join('\n')}\nanswers otherwise without kept buckets`)
+  const [found, wanted] = [await answers(), await withoutResultCache(answers)]
+  if (!isDeepStrictEqual(found, wanted))
+    throw new Error(`${panels.join('\n')}\nanswers otherwise without the result cache`)
 }

@@ -26,8 +26,8 @@ export interface ReadFacts {
   readonly isFetchTooLarge?: boolean
   /** The share of the requested fields that a row has. It is measured only for aggregates of many fields. */
   readonly density?: number | undefined
-  /** The read completes kept buckets. Its few rows must not send it another way than those buckets have taken. */
-  readonly isBesideKept?: boolean
+  /** The read completes cached buckets. Its few rows must not send it another way than those buckets have taken. */
+  readonly isBesideCached?: boolean
 }
 
 export interface BlocksPlan {
@@ -99,8 +99,8 @@ export function needsFooters({ kind }: ReadPlan): boolean {
 /** The estimate costs a lookup of each series in each file. It cannot object to the kernel if all numbers of the files fit into the cache. */
 export function needsEstimate({ fields }: ScanRequest, plan: ReadPlan, facts: ReadFacts): boolean {
   if (plan.kind !== 'kernel') return needsFooters(plan)
-  const { sources, memory, isBesideKept } = facts
-  const isSmall = isBesideKept || 8 * (fields.length + 1) * sources.fileRowCount <= memory.cacheBytes
+  const { sources, memory, isBesideCached } = facts
+  const isSmall = isBesideCached || 8 * (fields.length + 1) * sources.fileRowCount <= memory.cacheBytes
   return !isSmall || fields.some(({ type }) => type === 'string')
 }
 
@@ -153,14 +153,14 @@ export function planAggregate(request: AggregateRequest, facts: ReadFacts, limit
 }
 
 /** Whether the finished buckets of the request are worth keeping, and fit into the cache. */
-export function isWorthKeeping(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): boolean {
+export function isWorthCaching(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): boolean {
   const { groups, sources, memory } = facts
   if (request.window === null || sources.hasMixedTypes || objectToCalls(request, facts, limits) !== null) return false
   const work = sources.rowCount + limits.copiedRowCost * sources.copiedRowCount
-  if (work < Math.max(limits.keptRowsMin, limits.keptSeriesRowsMin * groups.seriesCount)) return false
+  if (work < Math.max(limits.cachedRowsMin, limits.cachedSeriesRowsMin * groups.seriesCount)) return false
   const { baseNs, count } = bucketsOf(request, facts)
   const byteCount = 8 * (count * request.calls.length * request.groups.length + groups.seriesCount)
-  return baseNs > TIMESTAMP_NS_MIN && byteCount <= limits.keptShareMax * memory.cacheBytes
+  return baseNs > TIMESTAMP_NS_MIN && byteCount <= limits.cachedShareMax * memory.cacheBytes
 }
 
 /** Whether storage should compute the aggregates. If not, it returns rows, and the operators compute them one group at a time. */
@@ -317,7 +317,7 @@ function objectToKernel(request: AggregateRequest, buckets: Buckets, facts: Read
   }
   if (request.window !== null && buckets.baseNs <= TIMESTAMP_NS_MIN) return 'the first bucket begins before all times'
   if (blocks !== null && blocks.blockStringBytesMax > limits.kernelStringBytesMax) return 'the strings are long'
-  if (facts.isBesideKept) return null
+  if (facts.isBesideCached) return null
   if (hasManyLookups(limits.fewLookups, facts, limits) && !canLocate(facts, limits))
     return 'there are many series or files'
   if (sources.copiedRowCount >= limits.kernelCopiedRowsMax) return 'many rows are in memory, or may repeat a point'

@@ -56,10 +56,10 @@ export const READ_LIMITS = {
   /** Copying a row takes as long as folding so many. */
   copiedRowCost: 16,
   /** With fewer rows, in all or in a series, reading both ends of the range takes as long as reading all of it. */
-  keptRowsMin: 50_000,
-  keptSeriesRowsMin: 512,
+  cachedRowsMin: 50_000,
+  cachedSeriesRowsMin: 512,
   /** The finished buckets of one request may take this share of what a read may put into the cache. */
-  keptShareMax: 1 / 2,
+  cachedShareMax: 1 / 2,
   /** To count strings, the kernel needs their blocks. Larger ones would displace too much of the cache. */
   kernelStringBytesMax: 4 * 2 ** 20,
   /** For a percentile, DuckDB lists the values of all groups and cannot spill them. A million rows need 64 to 128 MiB. */

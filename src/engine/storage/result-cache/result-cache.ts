@@ -47,7 +47,7 @@ const CHANGED_RANGES_MAX = 3
 /** The objects around the arrays of a group, or of a source. */
 const OBJECT_BYTES = 400
 
-export class KeptBuckets {
+export class ResultCache {
   readonly #cache: ColumnCache<CacheEntry>
   #round = 0
 
@@ -81,7 +81,7 @@ export class KeptBuckets {
       for await (const each of await read(request)) yield (results[each.group] = each)
       return this.#put(key, range, contentOf(ids, sources, results))
     }
-    open.onPlan?.({ table: request.table, kind: 'kept', reason: 'the sources of finished buckets have not changed' })
+    open.onPlan?.({ table: request.table, kind: 'cached', reason: 'the sources of finished buckets have not changed' })
     const earlier = await readUnmatched(request, known!.results, matches, read)
     const join = bucketJoiner(await readAround(request, subtractRanges([stored], kept), kept, earlier, read))
     // Without a new bucket, the entry keeps its arrays. The copies then die young.

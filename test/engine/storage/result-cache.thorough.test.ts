@@ -1,4 +1,4 @@
-/** Open panels, which are asked again after each step of a generated history. Their answers must be those of a read without kept buckets. */
+/** Open panels, which are asked again after each step of a generated history. Their answers must be those of a read without the result cache. */
 
 import { expect, onTestFinished, test } from 'vitest'
 import { Random } from '../../support/random.js'
@@ -6,19 +6,19 @@ import { repetitions } from '../../support/repetitions.js'
 import { seedsFrom } from '../../support/seed.js'
 import {
   askEngine,
-  KEEP_ALL,
+  CACHE_ALL,
   openTestEngine,
   queryRequestOf,
   TEST_NOW_NS,
   type TestEngine,
 } from '../open-test-engine.js'
 import { TestMembers } from '../test-members.js'
-import { withoutKeptBuckets } from './without-kept-buckets.js'
+import { withoutResultCache } from './without-result-cache.js'
 
 const MINUTE = 60_000_000_000n
 /** The clocks of Berlin change two hours after this time. */
 const START_NS = 1_698_534_000_000_000_000n
-const OPTIONS = { hasHousekeeping: false, readLimits: KEEP_ALL }
+const OPTIONS = { hasHousekeeping: false, readLimits: CACHE_ALL }
 const STEP_COUNT = 30
 
 const PANELS = [
@@ -112,7 +112,7 @@ const STEPS: Record<string, Step> = {
   repair: async (fleet) => fleet.nodes.length > 1 || fleet.say(`REPAIR m SET n = n + 1 WHERE ${fleet.someRange()}`),
 }
 
-/** Returns how many answers have used kept buckets. */
+/** Returns how many answers have used the result cache. */
 async function runHistory(seed: number): Promise<number> {
   const members = seed % 3 === 0 ? await TestMembers.open(2, () => OPTIONS) : null
   const db = members?.at(1) ?? (await openTestEngine(OPTIONS))
@@ -124,8 +124,8 @@ async function runHistory(seed: number): Promise<number> {
     Array.from({ length: 80 }, (_, i) => 3 * i),
   )
   if (seed % 2 === 0) await db.engine.flush()
-  let keptCount = 0
-  const onPlan = ({ kind }: { kind: string }) => void (keptCount += kind === 'kept' ? 1 : 0)
+  let cachedCount = 0
+  const onPlan = ({ kind }: { kind: string }) => void (cachedCount += kind === 'cached' ? 1 : 0)
   const ask = (text: string): Promise<string[]> => askEngine(db.engine, { ...queryRequestOf(text, 'db'), onPlan })
   for (let step = 0; step < STEP_COUNT; step++) {
     const name = fleet.random.pick(Object.keys(STEPS))
@@ -136,21 +136,21 @@ async function runHistory(seed: number): Promise<number> {
     // A panel that skips steps has several of them to find.
     const texts = PANELS.filter(() => fleet.random.chance(0.7)).map((panel) => panel.replaceAll('$T', bounds))
     for (const text of texts) {
-      const [found, wanted] = [await ask(text), await withoutKeptBuckets(() => ask(text))]
+      const [found, wanted] = [await ask(text), await withoutResultCache(() => ask(text))]
       if (found.join() !== wanted.join()) expect(found, [...fleet.transcript, text].join('\n')).toEqual(wanted)
     }
   }
-  return keptCount
+  return cachedCount
 }
 
 test.each(seedsFrom(1, repetitions({ short: 12, long: 500 })))(
-  'a panel has the same digits with and without kept buckets, in history %i',
+  'a panel has the same digits with and without the result cache, in history %i',
   async (seed) => {
     expect(await runHistory(seed)).toBeGreaterThan(STEP_COUNT / 3)
   },
 )
 
-test('the third visit of a panel uses kept buckets, and a late point shows at once', async () => {
+test('the third visit of a panel uses the result cache, and a late point shows at once', async () => {
   const db = await openTestEngine(OPTIONS)
   onTestFinished(() => db.remove())
   const at = (minute: number) => TEST_NOW_NS - (TEST_NOW_NS % (10n * MINUTE)) + BigInt(minute) * MINUTE
@@ -160,7 +160,7 @@ test('the third visit of a panel uses kept buckets, and a late point shows at on
   expect([await waysOf(), await waysOf(), await waysOf()]).toEqual([
     ['kernel'],
     ['kernel'],
-    ['kept', 'kernel', 'kernel'],
+    ['cached', 'kernel', 'kernel'],
   ])
   await db.write(`m v=5 ${at(44) + 1n}`)
   expect((await db.ask(text)).map((row) => row.split('sum=')[1]).join()).toBe('5,10,10,10,15,10,10,10,10,10')
