@@ -172,7 +172,7 @@ export class Regrouper {
     const tuple = keyTuple(keyedColumns)
     const number = this.#numbers.add(tupleId(tuple))
     if (number === this.#groups.length) {
-      const table = tableOf([...keyedColumns])
+      const table = tableOf(keyedColumns)
       this.#share.take(GROUP_BYTES + tableBytes(table))
       this.#groups.push({ tuple, table, lastSchema: this.#schema, parts: [] })
     }

@@ -16,6 +16,8 @@ const SCHEMA_ENTRY_BYTES = 48
 /** Wider schemas get an index. */
 const SEARCHED_COLUMNS_MAX = 24
 const indexes = new WeakMap<Schema, Map<string, number>>()
+/** Successive tables mostly have the same columns, and then share this array. */
+let lastSchema: Schema = []
 
 /** Returns -1 for a missing column. */
 export function indexOf({ schema }: Table, name: string): number {
@@ -75,9 +77,12 @@ export function keyOf(table: Table): readonly KeyedColumn[] {
 
 export function tableOf(keyedColumns: readonly KeyedColumn[]): Table {
   requireWithin('columns', keyedColumns.length)
-  const table = { schema: keyedColumns, key: keyedColumns.map(({ value }) => value) }
+  const key = keyedColumns.map(({ value }) => value)
+  if (haveSameColumns(keyedColumns, lastSchema)) return { schema: lastSchema, key }
+  const table = { schema: keyedColumns.map(({ name, type, isKey }) => ({ name, type, isKey })), key }
   const twin = keyedColumns.find(({ name }, index) => indexOf(table, name) !== index)
-  return twin === undefined ? table : fail(`the table already has a column "${twin.name}"`)
+  lastSchema = twin === undefined ? table.schema : fail(`the table already has a column "${twin.name}"`)
+  return table
 }
 
 /** Replaces the columns that exist, and appends the others. */

@@ -107,10 +107,9 @@ function reducing(reduction: Reduction): Transformation {
   const neededColumns = selectsRows ? null : [column]
   const foldGroups = afterGroup({ start: reduce, columns: [column], neededColumns }, { times })
   const plain: Transformation = { start: perTable(reduce), reduction, times, keepsKeys: true }
-  const pushWindows = afterWindow(reduction, plain)
   return {
     ...plain,
-    rewrite: (...place) => foldGroups(...place) ?? pushWindows(...place),
+    rewrite: (...place) => foldGroups(...place) ?? afterWindow(reduction, plain)(...place),
     pushdown: pushed !== null && column === '_value' ? { kind: 'aggregate', function: pushed } : null,
   }
 }

@@ -11,7 +11,6 @@ const ZEROS = { float: 0, integer: 0n, unsigned: 0n, time: 0n, string: '', boole
 
 /** For two floats, or two integers. Integers wrap when they are stored in a column. */
 export const plus = (a: Numeric, b: Numeric): Numeric => (a as number) + (b as number)
-const minus = (a: Numeric, b: Numeric): Numeric => (a as number) - (b as number)
 
 export function eachValue(chunk: Chunk, index: number, visit: (value: Numeric, row: number) => void): void {
   for (let row = 0; row < chunk.rowCount; row++) {
@@ -90,7 +89,7 @@ export function spreadReducer(index: number): Reducer {
     if (count === 1 || value < least[slot]) least[slot] = value
     if (count === 1 || value > greatest[slot]) greatest[slot] = value
   }
-  return reducer(index, add, (slot) => minus(greatest[slot], least[slot]))
+  return reducer(index, add, (slot) => plus(greatest[slot], -least[slot]))
 }
 
 /** Sums the squares and cubes of the distances from the mean, by Welford's algorithm. */
