@@ -1,5 +1,6 @@
 /** The windows of a pushed `aggregateWindow`. Storage returns only those with points, each at its start, and Flux wants other times and rows. */
 
+import { isDeepStrictEqual } from 'node:util'
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME, earlier, later, type TimeRange } from '../domain/time-range.js'
 import type { MemoryShare } from '../domain/work/memory-budget.js'
@@ -111,7 +112,7 @@ export class WindowGrid {
   }
 
   #timesOf(starts: BigInt64Array): BigInt64Array {
-    if (areEqual(starts, this.#starts)) return this.#times
+    if (isDeepStrictEqual(starts, this.#starts)) return this.#times
     const times = new BigInt64Array(starts.length)
     for (let row = 0; row < times.length; row++) times[row] = this.#timeOf(starts[row], this.#endOf(starts[row]))
     this.#starts = starts
@@ -131,10 +132,4 @@ export class WindowGrid {
       ? later(startNs, this.#range.startNs)
       : earlier(endNs, this.#range.endNs)
   }
-}
-
-function areEqual(a: BigInt64Array, b: BigInt64Array): boolean {
-  if (a.length !== b.length) return false
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false
-  return true
 }

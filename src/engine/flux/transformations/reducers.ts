@@ -67,16 +67,14 @@ function floatSumReducer(index: number, zero: number, result: (sum: number, coun
   const counts: number[] = []
   return {
     add(slot, chunk, from, to) {
-      const { values, validity } = chunk.columns[index]!
-      let sum = sums[slot] ?? zero
-      let count = counts[slot] ?? 0
+      const { type, values, validity } = chunk.columns[index]!
+      // Without holes, V8 keeps the sums unboxed.
+      while (sums.length <= slot) counts[sums.push(zero) - 1] = 0
       for (let row = from; row < to; row++) {
         if (!isValid(validity, row)) continue
-        sum += Number(values[row])
-        count++
+        sums[slot] += type === 'float' ? (values[row] as number) : Number(values[row])
+        counts[slot]++
       }
-      sums[slot] = sum
-      counts[slot] = count
     },
     result: (slot) => [counts[slot] > 0 ? result(sums[slot], counts[slot]) : null],
   }
