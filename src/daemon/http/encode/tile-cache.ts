@@ -2,8 +2,8 @@
  * Keeps the finished text of tiles of rows, which dashboards ask for again and again. An entry is found by the bits of its times and
  * values, and is used only if all of them are equal. So it cannot be stale, and no write has to tell the cache anything.
  *
- * A tile gets an entry when it is seen the second time. A full cache refuses new entries, and drops those that were not used between two
- * sweeps. Evicting the least recently used entry would leave no hit at all for a dashboard that is larger than the cache.
+ * A tile gets an entry when it is seen the second time. In a full cache, it displaces only entries that have been idle for twice the time
+ * between its two visits. Evicting the least recently used entry would leave no hit at all for a dashboard that is larger than the cache.
  */
 
 import type { DeflatedText } from './byte-writer.js'
@@ -23,21 +23,23 @@ interface Entry {
   readonly bits: Uint8Array
   readonly text: TileText
   readonly byteCount: number
-  isUsed: boolean
+  usedMs: number
 }
 
 /** The objects of an entry, and its place in the map. */
 const ENTRY_BYTES = 600
 /** The table of seen hashes has a slot for so many bytes of the cache, which is about ten slots for each entry. */
 const BYTES_PER_SLOT = 256
-/** Longer than most intervals of refresh. */
-const SWEEP_INTERVAL_MS = 120_000
+/** A sweep visits all entries. */
+const SWEEP_INTERVAL_MS = 1000
 
 export class TileCache {
   readonly #bytesMax: number
   readonly #nowMs: () => number
   readonly #entries = new Map<number, Entry>()
   readonly #seenHashes: Int32Array
+  /** When the hash of each slot was seen. */
+  readonly #seenMs: Float64Array
   #byteCount = 0
   #sweptMs = Number.NEGATIVE_INFINITY
 
@@ -45,6 +47,7 @@ export class TileCache {
     this.#bytesMax = bytesMax
     this.#nowMs = nowMs
     this.#seenHashes = new Int32Array(1 + Math.floor(bytesMax / BYTES_PER_SLOT))
+    this.#seenMs = new Float64Array(this.#seenHashes.length)
   }
 
   get byteCount(): number {
@@ -54,7 +57,7 @@ export class TileCache {
   find({ scope, bits, hash }: TileKey): TileText | null {
     const entry = this.#entries.get(hash)
     if (entry === undefined || entry.scope !== scope || Buffer.compare(entry.bits, bits) !== 0) return null
-    entry.isUsed = true
+    entry.usedMs = this.#nowMs()
     return entry.text
   }
 
@@ -62,8 +65,10 @@ export class TileCache {
   admits({ hash }: TileKey): boolean {
     const slot = (hash >>> 0) % this.#seenHashes.length
     const wasSeen = this.#seenHashes[slot] === hash
+    const nowMs = this.#nowMs()
+    if (wasSeen && this.#byteCount >= this.#bytesMax) this.#sweep(nowMs, 2 * (nowMs - this.#seenMs[slot]))
     this.#seenHashes[slot] = hash
-    if (wasSeen && this.#byteCount >= this.#bytesMax) this.#sweep()
+    this.#seenMs[slot] = nowMs
     return wasSeen && this.#byteCount < this.#bytesMax
   }
 
@@ -71,19 +76,16 @@ export class TileCache {
   add({ scope, bits, hash }: TileKey, text: TileText): void {
     const byteCount = ENTRY_BYTES + 2 * scope.length + bits.length + ('block' in text ? text.block : text).length
     this.#byteCount += byteCount - (this.#entries.get(hash)?.byteCount ?? 0)
-    this.#entries.set(hash, { scope, bits, text, byteCount, isUsed: true })
+    this.#entries.set(hash, { scope, bits, text, byteCount, usedMs: this.#nowMs() })
   }
 
-  #sweep(): void {
-    const nowMs = this.#nowMs()
+  #sweep(nowMs: number, idleMsMax: number): void {
     if (nowMs - this.#sweptMs < SWEEP_INTERVAL_MS) return
     this.#sweptMs = nowMs
     for (const [hash, entry] of this.#entries) {
-      if (!entry.isUsed) {
-        this.#entries.delete(hash)
-        this.#byteCount -= entry.byteCount
-      }
-      entry.isUsed = false
+      if (nowMs - entry.usedMs <= Math.max(idleMsMax, SWEEP_INTERVAL_MS)) continue
+      this.#entries.delete(hash)
+      this.#byteCount -= entry.byteCount
     }
   }
 }

@@ -98,16 +98,28 @@ export function foldRows(kind: i32, values: usize, size: i32, presence: usize, t
   else foldRuns<i64, i64>(kind, values, presence, totals)
 }
 
+/** The usual functions get loops of their own, because a bucket often has only a few rows. */
 function foldRuns<Stored, Wide>(kind: i32, values: usize, presence: usize, totals: usize): void {
+  if (presence !== 0) foldEach<Stored, Wide>(kind, values, presence, totals)
+  else if (kind === SUM || kind === MEAN) inline.always(foldEach<Stored, Wide>(SUM, values, 0, totals))
+  else if (kind === MAX) inline.always(foldEach<Stored, Wide>(MAX, values, 0, totals))
+  else foldEach<Stored, Wide>(kind, values, 0, totals)
+}
+
+function foldEach<Stored, Wide>(kind: i32, values: usize, presence: usize, totals: usize): void {
   let from: i32 = 0
   for (let run = runsStart, last = runsEnd; run < last; run += 8) {
     const total = totals + (load<i32>(run) as usize) * TOTAL_BYTES
     const end = load<i32>(run, 4)
-    while (from < end) {
-      let to = presence === 0 ? end : from
+    if (presence === 0) {
+      inline.always(fold<Stored, Wide>(kind, values, from, end, total))
+      from = end
+    }
+    while (presence !== 0 && from < end) {
+      let to = from
       while (to < end && ((load<u8>(presence + ((to >>> 3) as usize)) >>> ((to & 7) as u8)) & 1) === 1) to++
       if (to === from) to++
-      else inline.always(fold<Stored, Wide>(kind, values, from, to, total))
+      else fold<Stored, Wide>(kind, values, from, to, total)
       from = to
     }
   }
@@ -122,7 +134,7 @@ function fold<Stored, Wide>(kind: i32, values: usize, from: i32, to: i32, total:
   const start = values + (from as usize) * step
   const end = values + (to as usize) * step
   if (kind === SUM || kind === MEAN) {
-    add<Stored>(start, end, total)
+    inline.always(add<Stored>(start, end, total))
     return
   }
   let best = isNew ? (load<Stored>(start) as Wide) : load<Wide>(total, 8)

@@ -6,7 +6,7 @@
 import { type Column, isValid } from '../../domain/columns/column.js'
 import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
 import { TIMESTAMP_NS_MIN } from '../../domain/time-range.js'
-import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
+import { finish, PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import { sliceValues } from '../operators/column-slice.js'
 import type { Series } from '../operators/rows.js'
 import { isCalendar, type Window } from '../operators/window.js'
@@ -97,10 +97,13 @@ async function* groupCalls(
 ): AsyncGenerator<GroupCalls> {
   for await (const aggregates of groups) {
     context.pace.countPoints(aggregates.rowCount, aggregates.values.length + 1, aggregates.pointCount)
+    const steps = seriesOf(plan, scan, aggregates)
+    // Most groups take less time than a wait for a promise.
+    const isShort = aggregates.rowCount * plan.calls.length <= PIECE_ROWS && !context.pace.isPauseDue
     yield {
       name: measurementOf(scan.request, aggregates.group),
       values: scan.groups[aggregates.group].values,
-      series: await context.pace.run(seriesOf(plan, scan, aggregates)),
+      series: isShort ? finish(steps) : await context.pace.run(steps),
     }
   }
 }
