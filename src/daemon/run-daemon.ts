@@ -43,7 +43,7 @@ import { releaseMemory, releaseNearLimit, releaseUnusedMemory } from './release-
 import type { RunningService } from './services/repeat-turns.js'
 import { switchTroublesOf } from './status/switch-troubles.js'
 import { listenForStop, type StopSignals } from './stop-signals.js'
-import { limitYoungGeneration, paceGarbage } from './tune-v8.js'
+import { compileEarly, limitYoungGeneration, paceGarbage } from './tune-v8.js'
 
 /** The parts of the server; tests replace them. */
 export interface DaemonParts {
@@ -164,6 +164,7 @@ async function serve(
     if (ofLogin) log.warn(ofLogin)
     if (signals.received() !== null) return
     limitYoungGeneration(values['memory.limit'])
+    compileEarly()
     await cluster?.start(engine.replica)
     // Databases and users may have changed while this node was down. Without a leader it goes on with those that it knows.
     await Promise.race([cluster?.learnNames(), signals.first])

@@ -20,7 +20,7 @@ const YOUNG_SHARE_OF_MEMORY = 1 / 32
 /** The young generation grows when its collections have exceeded this share of the time by so much. */
 const SCAVENGE_SHARE_MAX = 0.05
 const EXCESS_MS_MAX = 50
-/** The last major version of V8 that is known to have the flags of `limitYoungGeneration`. */
+/** The last major version of V8 that is known to have the flags of `limitYoungGeneration` and `compileEarly`. */
 const V8_VERSION_MAX = 14
 
 /**
@@ -68,6 +68,16 @@ export function limitYoungGeneration(memoryBytes: number): void {
     }
     decide()
   }).observe({ entryTypes: ['gc'] })
+}
+
+/**
+ * A small query calls some 700 functions, most of them once. V8 would interpret each for its first dozens of calls. With these flags, its
+ * baseline compiler (Sparkplug) takes a function from the second call on.
+ */
+export function compileEarly(): void {
+  if (Number.parseInt(process.versions.v8, 10) > V8_VERSION_MAX) return
+  setFlagsFromString('--no-baseline-batch-compilation')
+  setFlagsFromString('--invocation-count-for-feedback-allocation=1')
 }
 
 function kindOf(entry: PerformanceEntry): number | undefined {
