@@ -298,7 +298,7 @@ class Run {
     refuseOtherName(flags['to-database'], saved?.settings.targetDatabase, state)
     if (saved !== null) {
       const options = { targetDatabase: saved.settings.targetDatabase, areUsersCarried: flags.users }
-      for (const change of describeSourceChanges(saved.plan, plan, options)) this.#options.warnOnce(change)
+      for (const change of describeSourceChanges(saved.plan, plan, options)) this.#options.onNotCarried(change)
     }
     const copy = DatabaseCopy.begin(this.#options, state, plan, {
       hosts: target.host === undefined ? null : [...target.host],

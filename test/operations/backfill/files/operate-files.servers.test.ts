@@ -187,7 +187,8 @@ needs('influxd').describe("a backfill from InfluxDB's files", () => {
     expect(await backfill(run)).toMatchObject({ code: 0, files: { kept_passwords: 3 } })
     await query(source, `DROP CONTINUOUS QUERY q ON tags; ${view('max')}; DROP USER ann; REVOKE ALL ON tags FROM bob`)
     await query(source, "SET PASSWORD FOR eve = 'two'")
-    const { stderr } = await backfill(run)
+    const { code, stderr } = await backfill(run)
+    expect(code).toBe(3)
     expect(stderr.match(/(?<=run )[A-Z].*(?= there)/g)).toEqual([
       'DROP CONTINUOUS QUERY "q" ON "tags"',
       'DROP USER "ann"',
