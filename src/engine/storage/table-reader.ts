@@ -54,12 +54,12 @@ import { estimateBlocks, weighStrings } from './plan/estimate-blocks.js'
 import { planLargeScan } from './plan/plan-large-scan.js'
 import {
   isWorthAggregating,
-  isWorthCaching,
   mayFitInSpans,
   needsEstimate,
   needsFooters,
   needsPlaces,
   planAggregate,
+  planCaching,
   planScan,
   planSearch,
   type ReadFacts,
@@ -156,23 +156,26 @@ export class TableReader implements Scanner {
     if (search !== null)
       return this.#read(request, groups, signal, onPlan, (read) => this.#searchEnds(request, read, search))
     if (!isWorthAggregating(request, facts, readLimits)) return null
-    const isCached = isWorthCaching(request, facts, readLimits)
     return this.#read(request, groups, signal, onPlan, (read) => {
-      if (!isCached) return readNarrowed(request, read, (part, ofPart) => this.#aggregate(part, ofPart, { density }))
-      return this.#parts.resultCache.read(request, read, (part) =>
-        part === request
-          ? this.#aggregate(request, read, { density })
-          : this.#aggregateBesideCached(part, read, { density, isBesideCached: true }),
-      )
+      const cachedBytes = planCaching(request, { ...facts, memory: this.#memoryFacts() }, readLimits)
+      if (cachedBytes !== null) return this.#aggregateCached(request, read, cachedBytes, density)
+      return readNarrowed(request, read, (part, ofPart) => this.#aggregate(part, ofPart, { density }))
     })
   }
 
-  async #aggregateBesideCached(part: AggregateRequest, read: OpenRead, known: KnownFacts) {
-    const set = selectSources(read.set.sources, part.range)
-    if (set.sources.length === 0) return []
-    const groups = await surveyGroups(part.groups, read.context.pause)
-    const bucketStarts = part.bucketStarts && startsCovering(part.bucketStarts, part.range)
-    return await this.#aggregate(bucketStarts ? { ...part, bucketStarts } : part, { ...read, set, groups }, known)
+  /** The read holds all its results until its end. They count as query memory, also while a client is slow. */
+  #aggregateCached(request: AggregateRequest, read: OpenRead, byteCount: number, density: number | undefined) {
+    const share = this.#parts.options.queryMemory.of(read.signal).open()
+    read.releases.push(() => share.release())
+    share.take(byteCount)
+    return this.#parts.resultCache.read(request, read, async (part) => {
+      if (part === request) return await this.#aggregate(request, read, { density })
+      const set = selectSources(read.set.sources, part.range)
+      if (set.sources.length === 0) return []
+      const groups = await surveyGroups(part.groups, read.context.pause)
+      const listed = part.bucketStarts ? { ...part, bucketStarts: startsCovering(part.bucketStarts, part.range) } : part
+      return await this.#aggregate(listed, { ...read, set, groups }, { density, isBesideCached: true })
+    })
   }
 
   /** Leaves cold files to a scan, which fetches them together. */

@@ -152,15 +152,16 @@ export function planAggregate(request: AggregateRequest, facts: ReadFacts, limit
   return { kind: 'kernel', buckets, isStreamed, reason: 'the functions are simple' }
 }
 
-/** Whether the finished buckets of the request are worth keeping, and fit into the cache. */
-export function isWorthCaching(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): boolean {
+/** Returns the bytes of the request's results if they are worth an entry of the result cache, and fit into memory. Otherwise null. */
+export function planCaching(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): number | null {
   const { groups, sources, memory } = facts
-  if (request.window === null || sources.hasMixedTypes || objectToCalls(request, facts, limits) !== null) return false
+  if (request.window === null || sources.hasMixedTypes || objectToCalls(request, facts, limits) !== null) return null
   const work = sources.rowCount + limits.copiedRowCost * sources.copiedRowCount
-  if (work < Math.max(limits.cachedRowsMin, limits.cachedSeriesRowsMin * groups.seriesCount)) return false
+  if (work < Math.max(limits.cachedRowsMin, limits.cachedSeriesRowsMin * groups.seriesCount)) return null
   const { baseNs, count } = bucketsOf(request, facts)
   const byteCount = 8 * (count * request.calls.length * request.groups.length + groups.seriesCount)
-  return baseNs > TIMESTAMP_NS_MIN && byteCount <= limits.cachedShareMax * memory.cacheBytes
+  const fits = byteCount <= limits.cachedShareMax * Math.min(memory.cacheBytes, memory.freeBytes)
+  return fits && baseNs > TIMESTAMP_NS_MIN ? byteCount : null
 }
 
 /** Whether storage should compute the aggregates. If not, it returns rows, and the operators compute them one group at a time. */

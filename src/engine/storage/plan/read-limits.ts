@@ -58,7 +58,7 @@ export const READ_LIMITS = {
   /** With fewer rows, in all or in a series, reading both ends of the range takes as long as reading all of it. */
   cachedRowsMin: 50_000,
   cachedSeriesRowsMin: 512,
-  /** The finished buckets of one request may take this share of what a read may put into the cache. */
+  /** The finished buckets of one request may take this share of what a read may put into the cache, and of the free query memory. */
   cachedShareMax: 1 / 2,
   /** To count strings, the kernel needs their blocks. Larger ones would displace too much of the cache. */
   kernelStringBytesMax: 4 * 2 ** 20,

@@ -4,6 +4,7 @@ import type { BlockEstimate } from '../../../../src/engine/storage/plan/estimate
 import {
   isWorthAggregating,
   planAggregate,
+  planCaching,
   planScan,
   type ReadFacts,
 } from '../../../../src/engine/storage/plan/plan-read.js'
@@ -155,6 +156,18 @@ test.each<[string, Changes, string]>([
   const [request, facts] = caseOf(changes)
   const isPushed = isWorthAggregating(request, facts, READ_LIMITS)
   expect(isPushed ? planAggregate(request, facts, READ_LIMITS).kind : 'operators').toBe(kind)
+})
+
+test.each<[string, Changes, boolean]>([
+  ['long series', {}, true],
+  ['a total without buckets', { request: { window: null } }, false],
+  ['a condition on fields', { groups: { filter: FILTER } }, false],
+  ['few rows in each series', { sources: { rowCount: 100_000 } }, false],
+  ['memory that other queries hold', { memory: { freeBytes: 1000 } }, false],
+])('the result cache and %s', (_, changes, isCached) => {
+  const window = { intervalNs: (RANGE.endNs - RANGE.startNs) / 10n, offsetNs: 0n, zoneOffset: null }
+  const [request, facts] = caseOf({ ...changes, request: { window, ...changes.request } })
+  expect(planCaching(request, facts, READ_LIMITS) !== null).toBe(isCached)
 })
 
 describe('EXPLAIN ANALYZE names', () => {
