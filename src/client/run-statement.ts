@@ -15,6 +15,8 @@ export interface StatementOptions {
   readonly readsRollups?: boolean
   /** As in `QueryCall`. */
   readonly pause?: string
+  /** As in `QueryCall`. */
+  readonly idempotencyKey?: string
   readonly onWarning?: (text: string) => void
   readonly signal?: AbortSignal
 }
@@ -40,7 +42,7 @@ export async function* streamStatement(
 }
 
 function callOf(text: string, options: StatementOptions): QueryCall {
-  const { database = '', retentionPolicy = '', paramsJson = '', readsRollups, pause, signal } = options
+  const { database = '', retentionPolicy = '', paramsJson = '', readsRollups, pause, idempotencyKey, signal } = options
   return {
     text,
     database,
@@ -50,6 +52,7 @@ function callOf(text: string, options: StatementOptions): QueryCall {
     isPretty: false,
     isStoredOnly: !readsRollups,
     pause,
+    idempotencyKey,
     signal,
   }
 }

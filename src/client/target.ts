@@ -96,6 +96,8 @@ export interface QueryCall {
   readonly signal?: AbortSignal
   /** The ID of a pause of writes. A server runs the statement only while that pause holds. */
   readonly pause?: string | undefined
+  /** A repair with this key runs once, however often it is sent. Only the console's client sends it. */
+  readonly idempotencyKey?: string | undefined
 }
 
 export interface WriteCall {

@@ -73,6 +73,10 @@ export interface SavedBuckets {
 export interface Repair extends RepairDefinition {
   readonly id: number
   readonly database: string
+  /** The user or token that has started it; absent without a login, and in a repair of 0.8.0. */
+  readonly user?: string
+  /** The client's idempotency key, and a SHA-256 of the statement that came with it. */
+  readonly idempotency?: { readonly key: string; readonly digest: string }
   /** The source, and the target of a MOVE. */
   readonly tables: readonly Pick<MeasurementRef, 'retentionPolicy' | 'name' | 'regex'>[]
   /** The points that the preview has counted. */

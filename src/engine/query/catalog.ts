@@ -190,6 +190,8 @@ export interface QueryRequest {
   readonly consistency?: Consistency | undefined
   /** The user's name, for the list of running queries. */
   readonly user?: string
+  /** A REPAIR or UNDO REPAIR that this user sends again with the same key runs once. */
+  readonly idempotencyKey?: string | undefined
   readonly observer?: QueryObserver
   /** Absent when the server itself reads the result. */
   readonly reader?: ResultReader | undefined

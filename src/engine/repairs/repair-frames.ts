@@ -1,5 +1,6 @@
 /** The results of the statements of repairs. */
 
+import { formatTime } from '../influxql/print-expr.js'
 import type { Repair } from '../metadata/repair.js'
 import type { SeriesFrame } from '../query/result.js'
 import { integerColumn, listFrame, textColumn } from '../query/text-frame.js'
@@ -10,6 +11,10 @@ export function showRepairs(repairs: readonly Repair[]): SeriesFrame {
   const all = repairs.map(statusOf)
   const integers = (key: 'id' | 'pointCount'): bigint[] => all.map((status) => BigInt(status[key]))
   const texts = (key: 'database' | 'statement' | 'state' | 'error'): string[] => all.map((status) => status[key] ?? '')
+  const conflicts = repairs.map(({ conflictCount }) => BigInt(conflictCount))
+  const started = repairs.map(({ nowNs }) => formatTime(nowNs))
+  const users = repairs.map(({ user = '' }) => user)
+  const keys = repairs.map(({ idempotency }) => idempotency?.key ?? '')
   return listFrame('repairs', [
     integerColumn('id', integers('id')),
     textColumn('database', texts('database')),
@@ -17,6 +22,10 @@ export function showRepairs(repairs: readonly Repair[]): SeriesFrame {
     textColumn('state', texts('state')),
     integerColumn('points', integers('pointCount')),
     textColumn('last_error', texts('error')),
+    integerColumn('conflicts', conflicts),
+    textColumn('started', started),
+    textColumn('user', users),
+    textColumn('key', keys),
   ])
 }
 

@@ -31,6 +31,7 @@ import { outcomeFrame, previewFrames, showRepairs } from './repair-frames.js'
 import type { RepairJobs } from './repair-jobs.js'
 import type { RepairParts } from './repair-parts.js'
 import { plansOf, RepairPlan } from './repair-plan.js'
+import { findSent, type Sender, senderOf } from './repair-sender.js'
 import { printReach } from './repair-status.js'
 import { repairWarnings } from './repair-warnings.js'
 
@@ -53,10 +54,13 @@ export class RepairStatements {
   }
 
   async *run(statement: StatementOfRepairs, asked: RepairRequest): AsyncGenerator<SeriesFrame> {
-    if (statement.kind === 'repair') yield* await this.#repair(statement, asked)
+    if (statement.kind === 'repair' && statement.isPreview) yield* await this.#repair(statement, asked, {})
+    else if (statement.kind === 'repair')
+      yield* await this.#once(statement, asked, (sender) => this.#repair(statement, asked, sender))
     else if (statement.kind === 'drop-repair') await this.#drop(Number(statement.id), asked.request)
     else if (statement.kind === 'stop-repair') await this.#stop(Number(statement.id), asked)
-    else if (statement.kind === 'undo-repair') yield await this.#undo(Number(statement.id), asked)
+    else if (statement.kind === 'undo-repair')
+      yield* await this.#once(statement, asked, (sender) => this.#undo(Number(statement.id), asked, sender))
     else yield showRepairs(repairsOf(this.#parts.state.meta).filter((repair) => isAllowed(repair, asked.request)))
   }
 
@@ -70,13 +74,39 @@ export class RepairStatements {
     const text = `REPAIR ${[database, retentionPolicy, measurement].map(quoteName).join('.')} CAST ${quoteName(field)} AS float`
     const stages = [{ policy: retentionPolicy, kind: 'buckets', range: group } as const]
     const definition = { text, nowNs: this.#parts.state.options.nowNs(), names: [], stages, isAutomatic: true } as const
-    const id = await this.#create(definition, database, tablesOf(definition), 0)
+    const id = await this.#create(definition, database, tablesOf(definition), 0, {})
     const repair = await this.#jobs.waitFor(id, (each) => !isRunning(each) || each.failure !== null, new Ending())
     if (repair?.failure) throw new HyperbyteError('conflict', `repair ${id} waits, because ${repair.failure.error}`)
     if (repair !== undefined) await this.#jobs.dropCopy(repair)
   }
 
-  async #repair(written: RepairStatement, { request, pace, warnings }: RepairRequest): Promise<SeriesFrame[]> {
+  /** A repeated request gets the outcome of the first one, also if that starts its job only while this one is checked. */
+  async #once(
+    statement: Statement,
+    { request }: RepairRequest,
+    start: (sender: Sender) => Promise<SeriesFrame[]>,
+  ): Promise<SeriesFrame[]> {
+    const sender = senderOf(statement, request)
+    const findFirst = () => findSent(this.#parts.state.meta, sender)
+    try {
+      if (findFirst() === undefined) return await start(sender)
+    } catch (error) {
+      if (findFirst() === undefined) throw error
+    }
+    const repair = await this.#awaitEnd(findFirst()!.id, request)
+    return [
+      outcomeFrame(
+        repair,
+        repair.stages!.some(({ kind }) => kind === 'buckets'),
+      ),
+    ]
+  }
+
+  async #repair(
+    written: RepairStatement,
+    { request, pace, warnings }: RepairRequest,
+    sender: Sender,
+  ): Promise<SeriesFrame[]> {
     const { state, catalog } = this.#parts
     const { isPreview } = written
     this.#requireFiles()
@@ -126,12 +156,12 @@ export class RepairStatements {
     const id = await this.#inTurn(plan.database, needsSeams, request, () => {
       this.#checkNotTwice(plan, lastId)
       if (hasRollups !== reachesBuckets() || !isDeepStrictEqual(stages, planStages(state, plan))) throw seamHasMoved()
-      return this.#create(definition, plan.database, tablesOf(definition), previews[0].pointCount)
+      return this.#create(definition, plan.database, tablesOf(definition), previews[0].pointCount, sender)
     })
     return [outcomeFrame(await this.#awaitEnd(id, request), hasRollups)]
   }
 
-  async #undo(undoneId: number, { request, pace }: RepairRequest): Promise<SeriesFrame> {
+  async #undo(undoneId: number, { request, pace }: RepairRequest, sender: Sender): Promise<SeriesFrame[]> {
     const { state } = this.#parts
     this.#requireFiles()
     const { database, tables } = this.#find(undoneId, request)
@@ -144,9 +174,9 @@ export class RepairStatements {
       const all = stages.flatMap(({ policy }) =>
         tables.slice(0, 2).map((table) => ({ ...table, retentionPolicy: policy })),
       )
-      return this.#create(definition, database, all, pointCount)
+      return this.#create(definition, database, all, pointCount, sender)
     })
-    return outcomeFrame(await this.#awaitEnd(id, request), hasRollups)
+    return [outcomeFrame(await this.#awaitEnd(id, request), hasRollups)]
   }
 
   /** Creates a job when its turn has come. A rollup's own repair can get into the log first, and then the job waits again. */
@@ -211,8 +241,11 @@ export class RepairStatements {
     database: string,
     tables: Repair['tables'],
     expectedCount: number,
+    sender: Sender,
   ): Promise<number> {
     const { state, rows } = this.#parts
+    // The metadata takes each ID once. So of two requests with one key, the second sees the first here, or its ID is refused.
+    if (findSent(state.meta, sender)) throw new HyperbyteError('conflict', 'another request has started this repair')
     const id = (state.meta.repairs?.lastId ?? 0) + 1
     const progress = {
       pointCount: 0,
@@ -232,7 +265,16 @@ export class RepairStatements {
         { passedNs: seamNs, ranges: rangeSetOf([{ ...ALL_TIME, endNs: seamNs }]) },
       ]),
     )
-    const repair = { id, database, ...definition, tables, expectedCount, ...progress, ...(saved.size > 0 && { saved }) }
+    const repair = {
+      id,
+      database,
+      ...definition,
+      ...sender,
+      tables,
+      expectedCount,
+      ...progress,
+      ...(saved.size > 0 && { saved }),
+    }
     await rows.writer.applyMeta({
       kind: 'create-repair',
       repair,

@@ -90,6 +90,7 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
     for (let statementId = 0; statementId < statements.length; statementId++) {
       const { statement, database, retentionPolicy } = resolved[statementId]
       const placed = { ...request, signal, database, retentionPolicy }
+      if (statementId > 0 && request.idempotencyKey) placed.idempotencyKey = `${request.idempotencyKey}.${statementId}`
       const record = query.measure(() => printStatement(statement))
       const isExempt =
         limits.isIntoExempt === true &&

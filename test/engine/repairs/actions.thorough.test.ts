@@ -215,7 +215,7 @@ test('a SET that reads its own field runs once while it is listed', async () => 
     'repair 1 has done this; DROP REPAIR 1 to repeat it',
   )
   expect(await db.ask('SHOW REPAIRS')).toEqual([
-    'repairs | id=1 database=db statement=REPAIR db.autogen.m SET v = v / 2 state=done points=1 last_error=',
+    'repairs | id=1 database=db statement=REPAIR db.autogen.m SET v = v / 2 state=done points=1 last_error= conflicts=0 started=2023-11-14T22:13:20Z user= key=',
   ])
   await db.ask('DROP REPAIR 1')
   expect(await db.ask('SHOW DATABASES')).toEqual(['databases | name=db'])
