@@ -150,6 +150,7 @@ const HTTP = `
   401 401 401 403 403 200  POST /api/v1/statements/forget
   401 401 401 200 403 200  GET /api/v1/measurements?db=db
   401 401 401 200 403 200  GET /api/v1/columns?db=db&measurement=cpu
+  401 401 401 200 200 200  POST /api/v1/effect {"language":"influxql","query":"SHOW DATABASES"}
   401 401 401 403 403 404  GET /api/v1/faults
   401 401 401 403 403 404  POST /api/v1/faults
   401 401 401 403 403 404  DELETE /api/v1/faults

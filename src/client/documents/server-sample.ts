@@ -48,6 +48,8 @@ const client = object({
   writeCount: count,
   pointCount: count,
   queryCount: count,
+  /** The points by retention policy, of writes over HTTP. */
+  policies: listOf(object({ name: text, pointCount: count })),
   /** Since the last request. */
   idleSeconds: count,
 })

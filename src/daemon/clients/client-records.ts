@@ -32,11 +32,16 @@ export class ClientRecords {
     this.#nowMs = nowMs
   }
 
-  /** Also for a partial write, with the points that it has stored. */
-  countWrite(client: Client, pointCount: number): void {
+  /** Also for a partial write, with the points that it has stored. `policy` is '' if the listener does not know it. */
+  countWrite(client: Client, pointCount: number, policy = ''): void {
     const counters = this.#served.countersOf(client, this.#nowMs())
     counters.writeCount++
     counters.pointCount += pointCount
+    if (policy === '' || pointCount === 0) return
+    const known = counters.policies?.find(({ name }) => name === policy)
+    if (known) known.pointCount += pointCount
+    // The name is a substring of the request.
+    else (counters.policies ??= []).push({ name: structuredClone(policy), pointCount })
   }
 
   countQuery(client: Client): void {
@@ -52,7 +57,7 @@ export class ClientRecords {
     this.#log.add(ofCause.clients.add(client, use, refusal, this.#nowMs()), refusal, request)
   }
 
-  /** The busiest first. */
+  /** The busiest first, and then the newest. */
   served(countMax: number): readonly Readonly<ServedClient>[] {
     return this.#served.list(countMax, this.#nowMs())
   }

@@ -11,6 +11,8 @@ export interface ServedClient extends Client {
   pointCount: number
   queryCount: number
   lastMs: number
+  /** The points by retention policy, of writes over HTTP. */
+  policies?: { readonly name: string; pointCount: number }[]
 }
 
 /** About 3 MB. */
@@ -32,12 +34,18 @@ export class ServedClients {
     return served
   }
 
-  /** The clients of the last 15 minutes come first, each group by its number of requests. */
+  /**
+   * The clients of the last 15 minutes come first, each group by its number of requests. A tenth of the places goes to the newest of the
+   * others, so that a device's first request shows among any number of busy ones.
+   */
   list(countMax: number, nowMs: number): readonly Readonly<ServedClient>[] {
     const activity = ({ lastMs }: ServedClient) => Number(nowMs - lastMs < ACTIVE_MS)
     const requests = ({ writeCount, queryCount }: ServedClient) => writeCount + queryCount
     const all = [...this.#clients.values()]
-    return all.sort((a, b) => activity(b) - activity(a) || requests(b) - requests(a)).slice(0, countMax)
+    const ranked = all.toSorted((a, b) => activity(b) - activity(a) || requests(b) - requests(a))
+    if (ranked.length <= countMax) return ranked
+    const busiest = new Set(ranked.slice(0, countMax - Math.floor(countMax / 10)))
+    return [...new Set([...busiest, ...all.reverse()])].slice(0, countMax)
   }
 
   #add(key: string, client: Client): ServedClient {

@@ -45,6 +45,8 @@ export class Exchange {
   pageAccess: PageAccess = 'all'
   /** The database that the request names; '' = none. */
   database: string
+  /** The retention policy that a write goes to; '' = not known. */
+  policy = ''
   storedPointCount = 0
   /** How old the answer of a cluster's node may be; 0 = it is current. */
   staleSeconds = 0

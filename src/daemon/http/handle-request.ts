@@ -67,7 +67,8 @@ function refuseUnrouted({ clients }: ServerContext, exchange: Exchange, route: R
   const { method } = exchange.req
   // Browsers and probes ask for many paths. Only a request that may carry points or a query is worth a notice.
   if (routeUse(route) === 'other' && method !== 'POST' && method !== 'PUT') return
-  exchange.refusal = { cause: 'unsupported', reason: `there is no route ${method} ${exchange.path}` }
+  const remedy = route === undefined ? '' : `; use ${route.methods[0]}`
+  exchange.refusal = { cause: 'unsupported', reason: `there is no route ${method} ${exchange.path}${remedy}` }
   recordClient(clients, exchange, routeUse(route))
 }
 

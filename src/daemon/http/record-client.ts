@@ -14,10 +14,10 @@ export function recordClient(clients: ClientRecords, exchange: Exchange, use: Us
   if (refusal === null) {
     // Without an answer, the client has left.
     if (!res.headersSent) return
-    if (use === 'write') clients.countWrite(clientOf(exchange), storedPointCount)
+    if (use === 'write') clients.countWrite(clientOf(exchange), storedPointCount, exchange.policy)
     else if (use === 'query') clients.countQuery(clientOf(exchange))
   } else if (use !== 'other' || CAUSES_OF_ANY_ROUTE.has(refusal.cause)) {
-    if (storedPointCount > 0) clients.countWrite(clientOf(exchange), storedPointCount)
+    if (storedPointCount > 0) clients.countWrite(clientOf(exchange), storedPointCount, exchange.policy)
     clients.countRefusal(clientOf(exchange), use, refusal, exchange.requestId)
   }
 }

@@ -5,6 +5,7 @@
  */
 
 import { ALIASES_PATH } from '../../client/documents/alias-documents.js'
+import { EFFECT_PATH } from '../../client/documents/effect-document.js'
 import { HASHES_PATH } from '../../client/documents/hash-documents.js'
 import { SESSION_PATH } from '../../client/documents/session-document.js'
 import { TASKS_PATH } from '../../client/documents/task-documents.js'
@@ -23,6 +24,7 @@ import { serveAddShards } from './routes/clickhouse-shards.js'
 import { serveCluster } from './routes/cluster.js'
 import { serveContinuousQueries } from './routes/continuous-queries.js'
 import { DEBUG_PATH, serveDebug } from './routes/debug.js'
+import { serveEffect } from './routes/effect.js'
 import { serveFaults } from './routes/faults.js'
 import { serveHashes } from './routes/hashes.js'
 import { serveHealth, serveReady } from './routes/health.js'
@@ -288,6 +290,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v1/statements/forget', control(['POST'], serveForgetStatements)],
   ['/api/v1/measurements', api('statistics', ['GET'], serveMeasurements)],
   ['/api/v1/columns', api('statistics', ['GET'], serveColumns)],
+  [EFFECT_PATH, { ...api('query', ['POST'], serveEffect), kind: 'statement' }],
   ['/api/v1/faults', control(['GET', 'POST', 'DELETE'], serveFaults)],
   ['/api/v1/compact', control(['POST'], serveCompact)],
   ['/health', { methods: ['GET'], access: 'ping', action: 'ping', kind: 'other', serve: serveHealth }],

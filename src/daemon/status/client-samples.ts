@@ -6,7 +6,8 @@ import type { ClientRecords } from '../clients/client-records.js'
 const CLIENT_COUNT_MAX = 200
 
 export function clientSamples(clients: ClientRecords, nowMs: number): ClientSample[] {
-  return clients.served(CLIENT_COUNT_MAX).map(({ lastMs, ...client }) => ({
+  return clients.served(CLIENT_COUNT_MAX).map(({ lastMs, policies = [], ...client }) => ({
+    policies,
     ...client,
     idleSeconds: secondsSince(lastMs, nowMs),
   }))

@@ -2,7 +2,7 @@
 
 import type { ClientSample, RefusalSample, ServerSample } from '../../client/documents/server-sample.js'
 
-export interface ClientTotals extends ClientSample {
+export interface ClientTotals extends Omit<ClientSample, 'policies'> {
   readonly id: string
   readonly refusedCount: number
   /** The latest first. */

@@ -93,6 +93,8 @@ export async function serveWrite(
     if (isVersion2(catalog.meta) && catalog.meta.databases !== databases) outcome = read()
     if (outcome.kind === 'refused') return exchange.error(outcome.status, outcome.text)
     const { target } = outcome
+    exchange.database = target.database
+    exchange.policy = target.retentionPolicy || (catalog.database(target.database)?.defaultRetentionPolicy ?? '')
     const write: Engine['write'] =
       convert ?? ((request) => (body.isPacked ? writeInPieces(context, request) : engine.write(request)))
     const isRestore = isRestoreByAdmin(exchange, identity)

@@ -1,8 +1,10 @@
 /** The routes with which a client of InfluxDB 2.x begins: `setup`, `signin` and `signout`. */
 
 import { findBucket, HyperbyteError, isSetupAllowed, organizationOf } from '../../../engine/index.js'
+import { isFromConsole } from '../../auth/foreign-pages.js'
 import type { Identity } from '../../auth/identity.js'
 import { setUp } from '../../auth/set-up.js'
+import { tokenAdminOf } from '../../auth/token-admin.js'
 import type { Exchange } from '../exchange.js'
 import { readJsonBody } from '../read-json-body.js'
 import type { ServerContext } from '../server-context.js'
@@ -38,7 +40,7 @@ export async function serveSetup(context: ServerContext, exchange: Exchange): Pr
   )
   // Another setup was faster.
   if (outcome === undefined) return exchange.error(422, COMPLETED)
-  const { token, warnings } = outcome
+  const { token, tokenName, warnings } = outcome
   for (const text of warnings) log.warn(text)
   const { meta } = engine.catalog
   const document = {
@@ -47,6 +49,9 @@ export async function serveSetup(context: ServerContext, exchange: Exchange): Pr
     bucket: describeBucket(findBucket(meta, bucket)!, meta),
     auth: describeToken(meta.tokens![0], meta, token),
   }
+  // The console logs in with the password. It never shows this token, and could not revoke it after a lost response.
+  if (isFromConsole(exchange.req.headers))
+    await tokenAdminOf(engine, (text) => logChangeByRoute(context, exchange, text)).revoke(tokenName)
   exchange.body(201, 'application/json', JSON.stringify(document), 'Cache-Control', 'no-store')
 }
 

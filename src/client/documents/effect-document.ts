@@ -1,0 +1,6 @@
+/** The document of `/api/v1/effect`: what a query would do if it ran. */
+
+export const EFFECT_PATH = '/api/v1/effect'
+
+/** `removes`: it may delete or overwrite stored data, or drop something. `changes`: any other change. */
+export type Effect = 'reads' | 'changes' | 'removes'

@@ -1,0 +1,30 @@
+/** `POST /api/v1/effect` parses a query without running it, and says whether it only reads. */
+
+import type { Effect } from '../../../client/documents/effect-document.js'
+import { HyperbyteError, loadFlux, parseQuery, type Statement } from '../../../engine/index.js'
+import type { Exchange } from '../exchange.js'
+import { parseJsonBody } from '../read-json-body.js'
+import { QUERY_BYTES_MAX, readQueryBody } from '../read-query-body.js'
+import type { ServerContext } from '../server-context.js'
+
+export async function serveEffect(context: ServerContext, exchange: Exchange): Promise<void> {
+  const body = await readQueryBody(context, exchange, QUERY_BYTES_MAX)
+  if (body === null) return
+  const { language, query } = parseJsonBody(body)
+  if (typeof query !== 'string' || (language !== 'influxql' && language !== 'flux'))
+    throw new HyperbyteError('invalid', 'the body needs a string in query, and influxql or flux in language')
+  exchange.json(200, JSON.stringify({ effect: await findEffect(query, language) }))
+}
+
+async function findEffect(text: string, language: 'influxql' | 'flux'): Promise<Effect> {
+  if (language === 'flux') return (await loadFlux()).compileScript(text, undefined).mayWrite ? 'changes' : 'reads'
+  const effects = parseQuery(text, null).map(effectOf)
+  return effects.includes('removes') ? 'removes' : effects.includes('changes') ? 'changes' : 'reads'
+}
+
+function effectOf(statement: Statement): Effect {
+  if (statement.kind === 'explain') return effectOf(statement.statement)
+  if (statement.kind === 'select') return statement.target === null ? 'reads' : 'changes'
+  if (statement.kind.startsWith('show-') || ('isPreview' in statement && statement.isPreview)) return 'reads'
+  return /^(alter-|delete|drop-)|repair$/.test(statement.kind) ? 'removes' : 'changes'
+}
