@@ -25,6 +25,7 @@ export default defineConfig({
     ...REPORTING,
     projects: [
       project('clickhouse', { include: ['clickhouse/**/*.test.ts'], maxWorkers: 4 }),
+      project('console', { include: ['console/pages.servers.test.ts'], env: { HYPERBYTE_TEST_CONSOLE: 'clickhouse' } }),
       ...(process.env['HYPERBYTE_TEST'] === 'long' ? FORMS : FORMS.slice(0, 1)).map(conformance),
     ],
   },

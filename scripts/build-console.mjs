@@ -20,6 +20,12 @@ const WITHOUT_RE2 = {
   load: { filter: { id: /^\0re2js$/ }, handler: () => 'export const RE2JS = { compile: () => ({}) }' },
 }
 
+/** uPlot passes the browser's language to `Intl` while it loads, and fails for one such as `C`. The console prints its own labels. */
+const WITHOUT_LANGUAGE = {
+  name: 'without-language',
+  transform: { filter: { id: /uPlot\.esm\.js$/ }, handler: (code) => code.replace('nav.language', "'en'") },
+}
+
 /** Returns the chunks of JavaScript. */
 export async function buildConsole(folder) {
   const { output } = await build({
@@ -27,7 +33,9 @@ export async function buildConsole(folder) {
     input: { main: 'src/console/page/main.tsx' },
     platform: 'browser',
     write: false,
-    plugins: [WITHOUT_RE2],
+    // Libraries mark their modules with "use client" for React's server components, which the console lacks.
+    onLog: (level, log, print) => log.code === 'MODULE_LEVEL_DIRECTIVE' || print(level, log),
+    plugins: [WITHOUT_RE2, WITHOUT_LANGUAGE],
     // The entry of the engine for clients also exports functions for disks. The console calls none, so they are dropped.
     external: /^node:/,
     treeshake: { moduleSideEffects: (id) => id.includes('node_modules') || id.endsWith('main.tsx') },

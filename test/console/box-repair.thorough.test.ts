@@ -9,6 +9,7 @@ import {
   repairBox,
   timesDrawnBetween,
 } from '../../src/console/model/box-repair.js'
+import { Change } from '../../src/console/model/change.js'
 import { quoteName } from '../../src/engine/client.js'
 import { Random } from '../support/random.js'
 import { repetitions } from '../support/repetitions.js'
@@ -85,7 +86,7 @@ test.each(SEEDS)(
       preview.points.map(({ tags, timeNs, value, after }) => `${tags[0][1]} ${timeNs} ${value} ${after}`).sort(),
     ).toEqual(boxed.map(({ room, timeNs, value }) => `${room} ${timeNs} ${value} ${change(value)}`).sort())
     if (boxed.length === 0) return
-    const outcome = await repairBox(shared.client, selection, box, correction, preview)
+    const outcome = await repairBox(shared.client, preview, new Change())
     expect(outcome).toMatchObject({ kind: 'repaired', pointCount: preview.changeCount })
     const expected = points
       .map((point) => (boxed.includes(point) ? { ...point, value: change(point.value) } : point))
@@ -111,8 +112,8 @@ test('a point that arrives in the box after the preview stops the repair', async
   await shared.db.write(`late,room=a v=85 ${START_NS}`)
   const preview = await previewBox(shared.client, selectionOf('late'), WHOLE, DELETE)
   await shared.db.write(`late,room=a v=86 ${START_NS + 1n}`)
-  const outcome = await repairBox(shared.client, selectionOf('late'), WHOLE, DELETE, preview)
-  expect(outcome).toMatchObject({ kind: 'changed', preview: { changeCount: 2 } })
+  const outcome = await repairBox(shared.client, preview, new Change())
+  expect(outcome).toMatchObject({ kind: 'changed' })
   expect(await readAll('late')).toHaveLength(2)
 })
 
@@ -121,15 +122,35 @@ test('a box with more points than a preview lists is refused', async () => {
   await expect(previewBox(shared.client, selectionOf('many'), WHOLE, DELETE)).rejects.toThrow('more than 10000 points')
 })
 
-test('an integer is scaled by a fraction to the nearest integer, and takes no fraction as its value', async () => {
-  await shared.db.write(`whole,room=a v=85i ${START_NS}`)
-  const [selection, half] = [selectionOf('whole', 'integer'), { action: 'scale', operand: '-0.5' } as const]
-  await expect(previewBox(shared.client, selection, WHOLE, { action: 'set', operand: '1.5' })).rejects.toThrow(
-    'enter an integer',
+test('an integer is scaled only to an integer, and takes no fraction as its value', async () => {
+  await shared.db.write(`whole,room=a v=86i ${START_NS}`)
+  const preview = (action: Correction['action'], operand: string) =>
+    previewBox(shared.client, selectionOf('whole', 'integer'), WHOLE, { action, operand })
+  await expect(preview('set', '1.5')).rejects.toThrow('enter an integer')
+  await expect(preview('scale', '0.001')).rejects.toThrow(
+    '86 would become 0.086. Make it a float first: REPAIR "autogen"."whole" CAST v::field AS float',
   )
-  const preview = await previewBox(shared.client, selection, WHOLE, half)
-  await repairBox(shared.client, selection, WHOLE, half, preview)
-  expect([preview.points[0].after, await readAll('whole')]).toEqual([-43, [`a ${START_NS} -43 `]])
+  await repairBox(shared.client, await preview('scale', '-0.5'), new Change())
+  expect(await readAll('whole')).toEqual([`a ${START_NS} -43 `])
+  await shared.db.ask('REPAIR "autogen"."whole" CAST v::field AS float')
+})
+
+test.each([
+  ['0.1', 54.3],
+  ['/ 1000', 0.543],
+  ['/0.5', 1086],
+  ['-1e-2', -5.43],
+  ['20', 10_860],
+])('543 scaled by %s is %d', async (operand, value) => {
+  await shared.db.write(`scaled,room=a v=543 ${START_NS}`)
+  const preview = await previewBox(
+    shared.client,
+    selectionOf('scaled'),
+    { ...WHOLE, high: 600 },
+    { action: 'scale', operand },
+  )
+  await repairBox(shared.client, preview, new Change())
+  expect([preview.points[0].after, await readAll('scaled')]).toEqual([value, [`a ${START_NS} ${value} `]])
 })
 
 test('a box covers the intervals that are drawn within it', () => {

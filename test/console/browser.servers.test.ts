@@ -1,74 +1,50 @@
 /** The console of the built server in Chromium, used as a person would use it. */
 
 import { execFile } from 'node:child_process'
-import { mkdtemp, readFile } from 'node:fs/promises'
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import axe from 'axe-core'
-import type { Browser, Page } from 'playwright-core'
-import { afterAll, beforeAll, expect, onTestFinished } from 'vitest'
-import { dragOverChart, openBrowser } from '../../scripts/open-browser.mjs'
+import type { Page } from 'playwright-core'
+import { expect, onTestFinished } from 'vitest'
+import { dragOverChart } from '../../scripts/open-browser.mjs'
 import { TestCluster } from '../cluster/test-cluster.js'
 import { startConfigured } from '../deploy/documented-balancers.js'
-import { has, needs } from '../support/needs.js'
+import { makeCertificate } from '../support/make-certificate.js'
+import { needs } from '../support/needs.js'
 import { Random } from '../support/random.js'
 import { serveBin, stopServed } from '../support/serve-bin.js'
 import { awkwardName, awkwardString, distinct, spell } from './awkward-text.js'
+import {
+  ADMIN,
+  cellsOf,
+  choose,
+  click,
+  fill,
+  LOCKED,
+  PASSWORD,
+  post,
+  runText,
+  see,
+  serve,
+  shareBrowser,
+  visit,
+} from './browse.js'
 
 const { test } = needs('chromium', 'curl', 'nginx')
-const LOCKED = { HYPERBYTE_HTTP_AUTH_ENABLED: 'true' }
-const PASSWORD = 'größte Sorge'
-const ADMIN = { authorization: `Basic ${Buffer.from(`admin:${PASSWORD}`).toString('base64')}` }
 /** Longer than completion waits for names. */
 const BUSY_SERVER_MS = 800
 const MANUAL = await readFile(new URL('../../docs/start/console.md', import.meta.url), 'utf8')
 
-let browser: Browser
-beforeAll(async () => {
-  if (has('chromium')) browser = await openBrowser({ prefersShell: true })
-})
-afterAll(() => browser?.close())
-
-async function serve(environment = {}): Promise<string> {
-  const served = await serveBin(['--data-dir', await mkdtemp(path.join(tmpdir(), 'console-'))], { environment })
-  onTestFinished(async () => void (await stopServed(served, 'SIGKILL')))
-  return served.url
-}
+shareBrowser()
 
 async function belowPath(url: string): Promise<string> {
   const location = /```nginx\n(.*?)```/s.exec(MANUAL)![1].replace('http://127.0.0.1:8086', url)
   const proxy = await startConfigured('nginx', (address) => `server { listen ${address}; ${location} }`, '/db')
   onTestFinished(proxy.stop)
   return proxy.url
-}
-
-/** `problems` gets each error, dialog and violation of the policy, and each request to another place. */
-async function visit(url: string, fragment = '', options = {}) {
-  const context = await browser.newContext({ timezoneId: 'Asia/Kathmandu', ...options })
-  onTestFinished(() => context.close())
-  const page = await context.newPage()
-  page.setDefaultTimeout(60_000)
-  const problems: string[] = []
-  page.on('console', (message) => problems.push(message.text()))
-  page.on('pageerror', (error) => problems.push(error.message))
-  page.on('dialog', (dialog) => problems.push(dialog.message()))
-  page.on('request', (request) => request.url().startsWith(`${url}/`) || problems.push(request.url()))
-  await page.goto(`${url}/${fragment}`)
-  return { page, problems }
-}
-
-const click = (page: Page, name: string | RegExp, role: 'button' | 'link' = 'button') =>
-  page.getByRole(role, { name, exact: true }).first().click()
-const see = (page: Page, text: string | RegExp) => page.getByText(text).first().waitFor()
-const cellsOf = (page: Page, table: string) =>
-  page.getByRole('region', { name: table, exact: true }).locator('td').allTextContents()
-
-/** The page follows its address, so it shows the choice a moment after the click. */
-async function choose(page: Page, name: string): Promise<void> {
-  await page.getByRole('radio', { name, exact: true }).click()
-  await page.getByRole('radio', { name, exact: true, checked: true }).waitFor()
 }
 
 /** Completion does not wait long for a busy server; a later key has the answer. */
@@ -81,16 +57,6 @@ async function completeTo(page: Page, name: string): Promise<void> {
   }
   await expect.poll(isOffered, { interval: 1000 }).toBe(true)
   await option.click()
-}
-
-async function fill(page: Page, values: Record<string, string>): Promise<void> {
-  for (const [label, value] of Object.entries(values))
-    await page.getByRole('textbox', { name: label, exact: true }).fill(value)
-}
-
-async function runText(page: Page, text: string): Promise<void> {
-  await fill(page, { 'Query text': text })
-  await click(page, 'Run')
 }
 
 /** A page on plain HTTP cannot read the clipboard, so the test pastes. */
@@ -112,13 +78,6 @@ async function expectAccessible(page: Page): Promise<void> {
     const serious = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical')
     expect(serious.map(({ id, nodes }) => `${id}: ${nodes[0].html} ${nodes[0].failureSummary}`)).toEqual([])
   }
-}
-
-async function post(url: string, route: string, body: string | URLSearchParams, headers = {}): Promise<string> {
-  const response = await fetch(url + route, { method: 'POST', body, headers })
-  const text = await response.text()
-  expect([response.ok, text]).toEqual([true, expect.not.stringContaining('"error"')])
-  return text
 }
 
 const ask = (url: string, q: string, headers = {}) =>
@@ -197,7 +156,7 @@ test.each([
     expect(await copied(page, 'Copy for Grafana')).toContain(variable)
     await click(page, 'Run')
     await see(page, 'The answer of your query')
-    await page.locator('[aria-busy=false]').getByRole('cell', { name: '850', exact: true }).waitFor()
+    await page.locator('[aria-busy=false]').getByRole('cell', { name: '850', exact: true }).first().waitFor()
   }
   await checkPage()
 
@@ -301,9 +260,9 @@ test('an empty answer and an error say why, and a link changes nothing', async (
   await see(page, 'did you mean heat?')
   expect(problems).toEqual([])
   for (const [language, text] of [
-    ['InfluxQL', 'SELECT a\nFROM b wrong'],
-    ['Flux', '1\nwrong()'],
-    ['SQL', 'SELECT 1\nFROM b c wrong'],
+    ['InfluxQL', '\nSELECT a\nFROM b wrong'],
+    ['Flux', '\n1\nwrong()'],
+    ['SQL', '\nSELECT 1\nFROM b c wrong'],
   ]) {
     await choose(page, language)
     await runText(page, text)
@@ -338,4 +297,27 @@ test('an empty answer and an error say why, and a link changes nothing', async (
   await see(page, 'It has no points yet')
   const foreign = await visit(url.replace('127.0.0.1', 'console.test'))
   await see(foreign.page, 'http.allowed-origins')
+})
+
+test('with a self-signed certificate, the settings write, and a refused handshake shows', async () => {
+  const cwd = await mkdtemp(path.join(tmpdir(), 'console-'))
+  const { cert, key } = makeCertificate({ name: '127.0.0.1' })
+  await writeFile(path.join(cwd, 'server.pem'), cert + key, { mode: 0o600 })
+  const environment = {
+    HYPERBYTE_HTTP_HTTPS_ENABLED: 'true',
+    HYPERBYTE_HTTP_HTTPS_CERTIFICATE: path.join(cwd, 'server.pem'),
+  }
+  const served = await serveBin(['--data-dir', path.join(cwd, 'data')], { environment })
+  onTestFinished(async () => void (await stopServed(served, 'SIGKILL')))
+  const { page } = await visit(served.url, '', { ignoreHTTPSErrors: true })
+  await fill(page, { Name: 'sensors' })
+  await click(page, 'Create the database')
+  const command = await copied(page, 'Copy')
+  const send = (text: string) => promisify(execFile)('sh', ['-c', text], { cwd })
+  await expect(send(command.replace('--cacert server.pem', ''))).rejects.toMatchObject({ code: 60 })
+  await see(page, /Refused .* does not trust the CA/)
+  await send(`${command.replace('https:', 'http:')} || true`)
+  await see(page, /Refused .* the client uses http:/)
+  await send(command)
+  await see(page, 'has sent 1 point')
 })

@@ -53,7 +53,7 @@ async function writeGenerated(random: Random, seed: number) {
     return `${spell.measurement(measurement)}${pairs.join('')} ${spell.key(field)}=${text},${spell.key(other)}=1 ${ms}000000`
   })
   await shared.db.write(lines.join('\n'))
-  const fn = type === 'string' ? 'points' : random.pick(['points', ...Object.keys(REDUCERS)])
+  const fn = type === 'string' ? random.pick(['points', 'changes']) : random.pick(['points', ...Object.keys(REDUCERS)])
   const choice = {
     policy: POLICY,
     measurement,
@@ -64,23 +64,26 @@ async function writeGenerated(random: Random, seed: number) {
       ? []
       : random.some([points[0].tags[0], points[1].tags[0]], 1).map((value) => [tagKeys[0], value]),
     fn,
-    isCombined: fn !== 'points' && random.chance(0.3),
+    isCombined: fn in REDUCERS && random.chance(0.3),
     ...intervalsOf({ startMs: START_MS - spanMs, endMs: START_MS }, 0),
   } as Choice
   return { choice, points }
 }
 
 /** A line for each value: the tag values of its series, its time and the value. */
-function expectedOf({ tags, tagKeys, fn, isCombined, intervalMs }: Choice, points: readonly Point[]): string[] {
+function expectedOf(
+  { tags, tagKeys, fn, isCombined, startMs, intervalMs }: Choice,
+  points: readonly Point[],
+): string[] {
   const groups = new Map<string, Point['value'][]>()
   for (const point of points.filter(
     (point) => tags.length === 0 || tags.some(([, value]) => value === point.tags[0]),
   )) {
-    const key = `${isCombined ? '' : point.tags.flatMap((value, i) => (value === '' ? [] : `${tagKeys[i]}=${value}`)).sort()} ${fn === 'points' ? point.ms : point.ms - (point.ms % intervalMs)}`
+    const key = `${isCombined ? '' : point.tags.flatMap((value, i) => (value === '' ? [] : `${tagKeys[i]}=${value}`)).sort()} ${fn in REDUCERS ? Math.max(startMs, point.ms - (point.ms % intervalMs)) : point.ms}`
     groups.set(key, [...(groups.get(key) ?? []), point.value])
   }
   return [...groups].flatMap(([key, values]) =>
-    (fn === 'points' ? values : REDUCERS[fn](values as number[])).map((value) => `${key} ${value}`),
+    (REDUCERS[fn]?.(values as number[]) ?? values).map((value) => `${key} ${value}`),
   )
 }
 
@@ -100,8 +103,9 @@ test.each(SEEDS)(
               : `${language === 'sql' ? key.replaceAll('%25', '%') : key}=${value}`,
           )
           .sort()
+        // Flux gives the first interval the time of the range's start, and the other languages its own.
         return timesMs.flatMap((ms, i) =>
-          [values[i], ...(lows ? [lows[i]] : [])].map((value) => `${series} ${ms} ${value}`),
+          [values[i], ...(lows ? [lows[i]] : [])].map((value) => `${series} ${Math.max(ms, choice.startMs)} ${value}`),
         )
       })
       // As in InfluxDB, the CSV of Flux has one form of a line end.
@@ -142,7 +146,7 @@ test('a timeline begins with the state that each series had before its range', a
   await shared.db.write(
     `door,k=a v="shut" ${old}000000\ndoor,k=b v="shut" ${old}000000\ndoor,k=b v="open" ${recent}000000`,
   )
-  const answer = await loadChoice(shared.client, choiceOf('door', ['string'], 'points'))
+  const answer = await loadChoice(shared.client, choiceOf('door', ['string'], 'changes'))
   const { traces } = joinStates(tracesOf({ series: answer.earlier }), tracesOf(answer))!
   expect(Object.fromEntries(traces.map(({ label, values }) => [label, values]))).toEqual({
     'k=a': ['shut'],
@@ -154,4 +158,28 @@ test('a field that has numbers only at other times shows its strings', async () 
   await shared.db.write(`mixed v=1 1\nmixed v="x" ${START_MS - 1000}000000`)
   const answer = await loadChoice(shared.client, choiceOf('mixed', ['float', 'string'], 'extremes'))
   expect(tracesOf(answer)).toMatchObject({ kind: 'states', traces: [{ values: ['x'] }] })
+})
+
+test('a field that has changed from float to string has a notice', async () => {
+  await shared.db.write(`turned v=1 ${START_MS - 20 * 86_400_000}000000\nturned v="x" ${START_MS - 1000}000000`)
+  const choice = { ...choiceOf('turned', ['float', 'string'], 'extremes'), ...intervalsOf('30d', START_MS) }
+  expect((await loadChoice(shared.client, choice)).warnings).toEqual([expect.stringContaining('(float, string)')])
+})
+
+test('a timeline has all changes of a week of four booleans', async () => {
+  const periods = [1, 7, 60, 20_000]
+  const stateAt = (period: number, minute: number) => Math.floor(minute / period) % 2 === 0
+  const minutes = [...Array(10_080).keys()]
+  const timeOf = (minute: number) => START_MS - (10_080 - minute) * 60_000
+  await shared.db.write(
+    periods.flatMap((k) => minutes.map((m) => `week,k=${k} v=${stateAt(k, m)} ${timeOf(m)}000000`)).join('\n'),
+  )
+  const answer = await loadChoice(shared.client, {
+    ...choiceOf('week', ['boolean'], 'changes'),
+    ...intervalsOf('7d', START_MS),
+  })
+  expect(answer.isCut).toBe(false)
+  expect(Object.fromEntries(tracesOf(answer)!.traces.map(({ label, timesMs }) => [label, timesMs]))).toEqual(
+    Object.fromEntries(periods.map((k) => [`k=${k}`, minutes.filter((m) => m % k === 0 || m === 10_079).map(timeOf)])),
+  )
 })

@@ -7,32 +7,13 @@ import { completeQuery } from '../../src/console/model/complete-query.js'
 import { forGrafana } from '../../src/console/model/for-grafana.js'
 import { gridOf, printCsv } from '../../src/console/model/grid.js'
 import { printQuery } from '../../src/console/model/print-query.js'
-import { intervalsOf, RECENT_SPANS } from '../../src/console/model/time-span.js'
-import { findSilences } from '../../src/console/model/traces.js'
-import { findErrorPlace, mayRemoveData, onlyReads } from '../../src/console/model/typed-text.js'
+import { intervalsOf, parseInput, printInput, RECENT_SPANS } from '../../src/console/model/time-span.js'
+import { findPointAt, findSilences, runsOf } from '../../src/console/model/traces.js'
+import { findErrorPlace } from '../../src/console/model/typed-text.js'
 import { LANGUAGES, parseView } from '../../src/console/model/view.js'
 import { Random } from '../support/random.js'
 import { splitShellWords } from '../support/split-shell-words.js'
 import { awkwardName } from './awkward-text.js'
-
-test.each([
-  ['influxql', 'select * from cpu;', true],
-  ['influxql', 'SHOW DATABASES', true],
-  ['influxql', 'SELECT * FROM cpu; DROP DATABASE db', false],
-  ['influxql', 'SELECT */**/iNtO/**/b FROM a', false],
-  ['influxql', '/* SELECT */ DROP DATABASE db', false],
-  ['flux', 'from(bucket: "a") |> range(start: -1h, stop: now()) |> toFloat() |> top(n: 1)', true],
-  ['flux', 'from(bucket: "a") |> to(bucket: "b")', false],
-  ['flux', 'f = to\nfrom(bucket: "a") |> f(bucket: "b")', false],
-  ['flux', 'import i "influxdata/influxdb"\nx |> i.wideTo(bucket: "b")', false],
-] as const)('a link runs the %s text %j: %s', (language, text, isRun) => {
-  expect(onlyReads(text, language)).toBe(isRun)
-})
-
-test('only a statement that may remove data needs a confirmation', () => {
-  const texts = ['drop measurement m', 'REPAIR m DELETE', 'CREATE DATABASE d', 'SELECT "drop" FROM m']
-  expect(texts.map((text) => mayRemoveData(text, 'influxql'))).toEqual([true, true, false, false])
-})
 
 test('the place of an error counts characters, and no halves of them', () => {
   expect(findErrorPlace({ message: 'found x at line 2, char 3', hint: undefined }, 'a\n🙂 x')).toBe(5)
@@ -84,7 +65,7 @@ test.each(Object.keys(LANGUAGES))('a query in %s has no time or limit of its own
     tagKeys: ['k'],
     tags: [['k', 'x']],
   }
-  for (const fn of ['extremes', 'mean', 'points']) {
+  for (const fn of ['extremes', 'mean', 'points', 'changes']) {
     const text = printQuery({ ...table, field: { name: 'v' }, fn, ...intervalsOf('24h', 1_700_000_000_000) }, language)
     expect(text).toContain('2023')
     expect(forGrafana(text, language)).not.toMatch(/2023|1m|1 minute|10000/)
@@ -94,6 +75,39 @@ test.each(Object.keys(LANGUAGES))('a query in %s has no time or limit of its own
 test('a line breaks only where its series was silent', () => {
   expect(findSilences([0, 10, 20, 50, 1000, 2000, 2010, 2020])).toEqual([3, 4])
   expect([findSilences([]), findSilences([5]), findSilences([0, 1e9])]).toEqual([[], [], []])
+})
+
+test('an outage of three hours in a week is a gap without a value', () => {
+  const timesMs = Array.from({ length: 1008 }, (_, i) => i * 600_000).toSpliced(500, 18)
+  const silences = findSilences(timesMs)
+  expect(silences).toEqual([499])
+  const at = (step: number) => findPointAt(timesMs, silences, step * 600_000, 600_000)
+  expect([-5, 100.4, 100.6, 499.5, 508, 517.5, 1020].map(at)).toEqual([-1, 100, 101, 499, -1, 500, -1])
+})
+
+test('a state is carried over where no point confirms it, and never into the future', () => {
+  const trace = { label: '', tags: [], lows: null, timesMs: [5, 20, 30], values: ['a', 'b', 'b'] }
+  const print = (startMs: number) =>
+    runsOf(trace, { startMs, endMs: startMs + 90 }, 50).map((run) => Object.values(run).join(' '))
+  expect(print(10)).toEqual(['a 10 20 5', 'b 20 30 ', 'b 30 30 ', 'b 30 50 30'])
+  expect(print(60)).toEqual([])
+})
+
+test('an input of a time that was not edited keeps its milliseconds', () => {
+  const ms = 1_698_543_000_123
+  expect(parseInput(printInput(ms, false), ms, false)).toBe(ms)
+  expect(parseInput('2023-10-29T01:31', ms, true)).toBe(ms + 59_877)
+})
+
+test('the settings reach a policy, and trust a certificate of your own', () => {
+  const policy = { database: 'plant', name: 'short', bucket: 'plant/short', is_default: false }
+  const connection = { url: 'https://db1:8086', policy, organization: '', token: null, hasOwnCertificate: true }
+  const grafana = (language) => Object.fromEntries(CLIENTS.grafana.settings({ ...connection, language }))
+  expect(grafana('flux')).toMatchObject({ 'Query language': 'Flux', 'Default bucket': 'plant/short' })
+  expect(grafana('influxql')).toMatchObject({ 'Data source': 'InfluxDB', 'Policy in each FROM': 'short' })
+  expect(grafana('sql')).toMatchObject({ 'Data source': 'PostgreSQL', 'Host URL': 'db1:5432', Username: 'grafana' })
+  for (const client of Object.values(CLIENTS))
+    expect(String(client.settings({ ...connection, language: 'flux' }))).toContain('server.pem')
 })
 
 test.each([

@@ -7,10 +7,14 @@ import { ClientError } from '../../client/client-error.js'
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { QueryTarget } from '../../client/target.js'
 import { formatTime, quoteIdent } from '../../engine/client.js'
+import type { Change } from './change.js'
 import { anyOf, type Choice, POINT_COUNT_MAX, printSource, printTagConditions } from './choice.js'
+import { listRepairs, type RepairResult, sendRepair } from './repairs.js'
+import { readSeam } from './rollup-notes.js'
 import { type Query, runQuery } from './run-query.js'
 import { type Bounds, type Intervals, toNs } from './time-span.js'
 import type { TagFilter } from './view.js'
+import { withTimeout } from './with-timeout.js'
 
 /** `low <= value <= high`. */
 export interface Box extends Bounds {
@@ -18,7 +22,7 @@ export interface Box extends Bounds {
   readonly high: number
 }
 
-/** `operand` is the new value or the factor, as typed. */
+/** `operand` is the new value, the factor, or `/` and a divisor, as typed. */
 export interface Correction {
   readonly action: 'delete' | 'set' | 'scale'
   readonly operand: string
@@ -35,6 +39,9 @@ export interface BoxedPoint {
 }
 
 export interface Preview {
+  readonly selection: Selection
+  readonly box: Box
+  readonly correction: Correction
   /** '' if the box has no points. */
   readonly statement: string
   /** `after` is null for a value that is deleted. */
@@ -45,12 +52,13 @@ export interface Preview {
 }
 
 export type Outcome =
-  | { readonly kind: 'repaired'; readonly id: number; readonly pointCount: number }
+  | ({ readonly kind: 'repaired' } & RepairResult)
   /** The points are no longer those of the preview, so nothing was done. */
-  | { readonly kind: 'changed'; readonly preview: Preview }
+  | { readonly kind: 'changed' }
 
 /** The statement names each series, and has at most 65,536 characters. */
 const SERIES_COUNT_MAX = 200
+const CHECK_MS_MAX = 60_000
 
 /** A chart draws the points of an interval at its start. Returns the times of the intervals that are drawn between two positions. */
 export function timesDrawnBetween({ startMs, endMs, intervalMs }: Intervals, leftMs: number, rightMs: number): Bounds {
@@ -71,7 +79,7 @@ export async function previewBox(
   const onWarning = (text: string) => void warnings.add(text)
   const field = `${quoteIdent(selection.field.name)}::field`
   const isFloat = selection.field.types.includes('float')
-  const change = changeOf(correction, field, isFloat)
+  const change = changeOf(correction, printSource(selection), field, isFloat)
   const read = (condition: string) => {
     const text = `SELECT ${field} FROM ${printSource(selection)} WHERE ${condition} GROUP BY *`
     return readPoints(target, { text, language: 'influxql', policy: selection.policy }, onWarning, signal)
@@ -83,7 +91,13 @@ export async function previewBox(
       ...printTagConditions(selection.tags),
     ].join(' AND '),
   )
-  if (boxed.length === 0) return { statement: '', points: [], changeCount: 0, warnings: [...warnings] }
+  const seam = readSeam(warnings)
+  if (seam !== null)
+    refuse(
+      `the raw points before ${seam} (UTC) have expired, and the chart shows a rollup there. A box can change only the points from then on: begin it later, or type a REPAIR`,
+    )
+  const asked = { selection, box, correction }
+  if (boxed.length === 0) return { ...asked, statement: '', points: [], changeCount: 0, warnings: [...warnings] }
   const condition = printCondition(boxed, field, isFloat)
   const statement = `REPAIR ${printSource(selection)} ${change.text}\nWHERE ${condition}`
   const points = (await read(condition)).map((point) => ({ ...point, after: change.apply(point.value) }))
@@ -95,22 +109,25 @@ export async function previewBox(
     const counts = `the statement would change ${changeCount} points, and the box shows ${expectedCount}`
     refuse(`${counts}; a client may be writing there, or the field has several types`)
   }
-  return { statement, points, changeCount, warnings: [...warnings] }
+  return { ...asked, statement, points, changeCount, warnings: [...warnings] }
 }
 
-/** `shown` must be the preview of the same box and correction. */
-export async function repairBox(
-  target: QueryTarget,
-  selection: Selection,
-  box: Box,
-  correction: Correction,
-  shown: Preview,
-): Promise<Outcome> {
-  const preview = await previewBox(target, selection, box, correction)
-  if (fingerprintOf(preview) !== fingerprintOf(shown)) return { kind: 'changed', preview }
-  const options = { database: selection.policy.database, readsRollups: true }
-  const [row] = rowsOf(await runStatement(target, preview.statement, options), 'repair')
-  return { kind: 'repaired', id: Number(row['id']), pointCount: Number(row['points']) }
+/** Runs the statement of `shown`, if its points are still the same. Called again with the same change, it repairs nothing twice. */
+export async function repairBox(target: QueryTarget, shown: Preview, change: Change): Promise<Outcome> {
+  const { selection, box, correction, statement } = shown
+  const { database } = selection.policy
+  const hasRun = async () => {
+    const repairs = await change.send((signal) => listRepairs(target, database, signal))
+    return repairs.some(({ key }) => key === change.key)
+  }
+  const { isSent } = change
+  const check = (signal: AbortSignal) => previewBox(target, selection, box, correction, signal)
+  // After an earlier attempt, the repair itself may be what has changed the points.
+  if (!(isSent && (await hasRun()))) {
+    const present = await (isSent ? change.send(check) : withTimeout(check, CHECK_MS_MAX))
+    if (fingerprintOf(present) !== fingerprintOf(shown) && !(isSent && (await hasRun()))) return { kind: 'changed' }
+  }
+  return { kind: 'repaired', ...(await sendRepair(target, database, statement, change)) }
 }
 
 async function readPoints(
@@ -155,30 +172,45 @@ function printCondition(points: readonly BoxedPoint[], field: string, isFloat: b
 }
 
 /** `DROP` removes only this field of a point, and the point with its last field. */
-function changeOf({ action, operand }: Correction, field: string, isFloat: boolean) {
+function changeOf({ action, operand }: Correction, source: string, field: string, isFloat: boolean) {
   if (action === 'delete') return { text: `DROP ${field}`, apply: (): Value | null => null }
-  const text = operand.trim()
+  const isDivisor = action === 'scale' && operand.trim().startsWith('/')
+  const text = operand.trim().slice(Number(isDivisor)).trim()
   const number = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text) ? Number(text) : Number.NaN
-  if (!Number.isFinite(number))
-    refuse(`enter the ${action === 'set' ? 'new value' : 'factor'} as a number, such as 21.5`)
+  if (!Number.isFinite(number) || (isDivisor && number === 0))
+    refuse(action === 'set' ? 'enter the new value as a number, such as 21.5' : 'enter a factor such as 0.9, or / 1000')
   const assign = (expression: string, apply: (value: Value) => Value) => ({
     text: `SET ${field} = ${expression}`,
     apply,
   })
-  if (isFloat && action === 'set') return assign(printFloat(number), () => number)
-  if (isFloat) return assign(`${field} * ${printFloat(number)}`, (value) => Number(value) * number)
-  const integer = /^[+-]?\d+$/.test(text) ? BigInt(text) : null
+  const integer = /^[+-]?\d+$/.test(text) && !isDivisor ? BigInt(text) : null
+  if (action === 'set' && isFloat) return assign(printFloat(number), () => number)
   if (action === 'set')
     return integer === null
       ? refuse('this field has integers, so enter an integer')
       : assign(`${integer}`, () => integer)
-  if (integer !== null) return assign(`${field} * ${integer}`, (value) => BigInt(value) * integer)
-  return assign(`round(${field} * ${printFloat(number)})`, (value) => {
-    const product = Number(value) * number
-    if (typeof value === 'bigint' || !Number.isSafeInteger(Math.round(product)))
+  if (!isFloat && integer !== null) return assign(`${field} * ${integer}`, (value) => BigInt(value) * integer)
+  const [factor, divisor] = isDivisor ? fractionOf(number).toReversed() : fractionOf(number)
+  const scaled =
+    field + (factor === 1 ? '' : ` * ${printFloat(factor)}`) + (divisor === 1 ? '' : ` / ${printFloat(divisor)}`)
+  const scale = (value: Value) => (Number(value) * factor) / divisor
+  if (isFloat) return assign(scaled, scale)
+  return assign(`round(${scaled})`, (value) => {
+    if (typeof value === 'bigint' || Math.abs(value * factor) > Number.MAX_SAFE_INTEGER)
       refuse('integers above 2^53 would lose digits; scale them only by an integer')
-    return Math.sign(product) * Math.round(Math.abs(product)) + 0
+    if (!Number.isInteger(scale(value)))
+      refuse(
+        `this field has integers, and ${value} would become ${scale(value)}. Make it a float first: REPAIR ${source} CAST ${field} AS float`,
+      )
+    return scale(value) + 0
   })
+}
+
+/** A decimal as two integers. 0.1 is no exact float, so `543 * 0.1` is 54.300000000000004, and `543 * 1 / 10` is 54.3. */
+function fractionOf(number: number): [numerator: number, denominator: number] {
+  const [whole, decimals] = printFloat(number).replace(/0$/, '').split('.')
+  const [numerator, denominator] = [Number(whole + decimals), 10 ** decimals.length]
+  return Number.isSafeInteger(numerator) && Number.isSafeInteger(denominator) ? [numerator, denominator] : [number, 1]
 }
 
 /** InfluxQL has no exponents. The text parses to exactly this float. */

@@ -24,8 +24,8 @@ export interface Choice extends Table, Intervals {
   readonly fieldNames: readonly string[]
   readonly tagKeys: readonly string[]
   readonly tags: TagFilter
-  /** `extremes` is the minimum and the maximum, and `points` has the newest raw points. */
-  readonly fn: Exclude<View['fn'], 'auto'> | 'extremes' | 'points'
+  /** `extremes` is the minimum and the maximum, `points` has the newest raw points, and `changes` the points at which a state changes. */
+  readonly fn: Exclude<View['fn'], 'auto'> | 'extremes' | 'changes'
   /** There are too many series to draw each, so the function takes all of them together. */
   readonly isCombined: boolean
 }
@@ -38,10 +38,13 @@ export function isNumeric({ types }: Field): boolean {
   return types.some((type) => type !== 'string' && type !== 'boolean')
 }
 
-export function functionOf({ fn, shape }: Pick<View, 'fn' | 'shape'>, field: Field): Choice['fn'] {
-  if (!isNumeric(field)) return fn === 'count' ? fn : 'points'
-  if (fn !== 'auto') return fn
-  return shape === 'chart' ? 'extremes' : 'points'
+export function functionOf(fn: View['fn'], field: Field): Choice['fn'] {
+  if (isNumeric(field)) return fn === 'auto' ? 'extremes' : fn
+  return fn === 'count' || fn === 'points' ? fn : 'changes'
+}
+
+export function hasIntervals({ fn }: Pick<Choice, 'fn'>): boolean {
+  return fn !== 'points' && fn !== 'changes'
 }
 
 /** Asks the index, and reads no points. */

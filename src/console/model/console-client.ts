@@ -42,7 +42,9 @@ export class ConsoleClient implements QueryTarget {
 
   async json<Document>(path: string, call: RouteCall = {}): Promise<Document> {
     const response = await this.#send(path, call)
-    return (response.status === 204 ? null : await response.json()) as Document
+    let text = ''
+    for await (const piece of response.body ? readText(response, call.signal) : []) text += piece
+    return JSON.parse(text || 'null')
   }
 
   session(signal?: AbortSignal): Promise<SessionDocument> {
@@ -50,7 +52,7 @@ export class ConsoleClient implements QueryTarget {
   }
 
   async *query(call: QueryCall): AsyncGenerator<QueryAnswer> {
-    const { text, database, retentionPolicy, epoch, signal } = call
+    const { text, database, retentionPolicy, epoch, idempotencyKey, signal } = call
     const rollups: RouteCall['params'] = call.isStoredOnly ? { rollups: 'off' } : {}
     if (call.isFlux) {
       const body = { query: text, dialect: FLUX_DIALECT }
@@ -58,7 +60,8 @@ export class ConsoleClient implements QueryTarget {
       const warning = decodeHeader(response.headers.get('X-Hyperbyte-Warning') ?? '')
       return yield* withFluxWarning(parseFluxCsv(readText(response, signal), epoch), () => warning)
     }
-    const params = { db: database, rp: retentionPolicy, epoch, chunked: 'true', ...rollups }
+    const key: RouteCall['params'] = idempotencyKey ? { idempotency_key: idempotencyKey } : {}
+    const params = { db: database, rp: retentionPolicy, epoch, chunked: 'true', ...rollups, ...key }
     const [path, body] = call.isSql ? ['/sql', { query: text }] : ['/query', new URLSearchParams({ q: text })]
     const response = await this.#send(path, { method: 'POST', params, body, signal }, call.isSql ? text : null)
     yield* parseAnswers(readText(response, signal))

@@ -4,13 +4,22 @@ import { ClientError } from '../../client/client-error.js'
 import { findWhyEmpty } from '../../client/explain-empty-result.js'
 import type { QueryTarget } from '../../client/target.js'
 import { quoteIdent } from '../../engine/client.js'
-import { type Choice, hasManySeries, isNumeric, POINT_COUNT_MAX, printSource, printTagConditions } from './choice.js'
+import {
+  type Choice,
+  hasIntervals,
+  hasManySeries,
+  isNumeric,
+  POINT_COUNT_MAX,
+  printSource,
+  printTagConditions,
+} from './choice.js'
 import { printQuery } from './print-query.js'
+import { readFitting } from './rollup-notes.js'
 import { callOf, type Query, type Result, runQuery } from './run-query.js'
 import { toNs } from './time-span.js'
 
 export interface Answer extends Result {
-  /** Null for a typed query. */
+  /** With the bounds and the interval that the server has used. Null for a typed query. */
   readonly choice: Choice | null
   readonly rowCount: number
   /** For each series of states, its last point before the range. Many clients write a state only when it changes. */
@@ -21,8 +30,15 @@ export interface Answer extends Result {
   readonly newestMs: number | null
 }
 
-export async function loadTyped(target: QueryTarget, query: Query, signal?: AbortSignal): Promise<Answer> {
-  const result = await runQuery(target, query, { signal })
+const FITTED = 'This view has whole buckets of the rollup. The line below it names its interval and its bounds.'
+
+export async function loadTyped(
+  target: QueryTarget,
+  query: Query,
+  signal?: AbortSignal,
+  keepsChanges = false,
+): Promise<Answer> {
+  const result = await runQuery(target, query, { signal, keepsChanges })
   const rowCount = result.series.reduce((sum, { values }) => sum + values.length, 0)
   const isExplained = rowCount === 0 && query.language === 'influxql'
   const whyEmpty = isExplained ? await findWhyEmpty(target, callOf(query, signal)) : null
@@ -32,25 +48,46 @@ export async function loadTyped(target: QueryTarget, query: Query, signal?: Abor
 export async function loadChoice(target: QueryTarget, wanted: Choice, signal?: AbortSignal): Promise<Answer> {
   const { policy, fn, field } = wanted
   const isMany = await isCrowded(target, wanted, signal)
-  const choice = { ...wanted, isCombined: isMany && fn !== 'points' }
+  const choice = { ...wanted, isCombined: isMany && hasIntervals(wanted) }
   let answer: Answer
   try {
-    answer = await loadTyped(target, { text: printQuery(choice, 'influxql'), language: 'influxql', policy }, signal)
+    const query = { text: printQuery(choice, 'influxql'), language: 'influxql', policy } as const
+    answer = await loadTyped(target, query, signal, fn === 'changes')
   } catch (error) {
+    // The server does not fit a sum or a count to a rollup by itself, because a dashboard would hide its warning.
+    const fitted = { ...wanted, ...readFitting([(error as Error).message]) }
+    if (JSON.stringify(fitted) !== JSON.stringify(wanted)) {
+      const answer = await loadChoice(target, fitted, signal)
+      return { ...answer, warnings: [...new Set([...answer.warnings, FITTED])] }
+    }
     // The field has numbers at other times, and none in this range.
-    if (fn !== 'points' && field.types.length > 1 && /^unsupported \w+ iterator type/.test((error as Error).message))
-      return await loadChoice(target, { ...wanted, fn: 'points' }, signal)
+    if (
+      hasIntervals(wanted) &&
+      field.types.length > 1 &&
+      /^unsupported \w+ iterator type/.test((error as Error).message)
+    )
+      return await loadChoice(target, { ...wanted, fn: 'changes' }, signal)
     throw error
   }
   const isCut = answer.isCut || (fn === 'points' && answer.rowCount === POINT_COUNT_MAX)
-  const hasStates = fn === 'points' && !isNumeric(field) && !isMany && !isCut
+  const hasStates = fn === 'changes' && !isMany && !isCut
   return {
     ...answer,
-    choice,
+    choice: { ...choice, ...readFitting(answer.warnings) },
+    warnings: [...answer.warnings, ...warnOfTypes(choice)],
     isCut,
     earlier: hasStates ? await findEarlier(target, choice, signal) : [],
     newestMs: answer.rowCount === 0 ? await findNewestMs(target, choice, signal) : null,
   }
+}
+
+/** A query reads a field in one type, and passes over the values that it cannot cast. */
+function warnOfTypes({ field }: Choice): string[] {
+  const kinds = new Set(field.types.map((type) => (isNumeric({ ...field, types: [type] }) ? 'number' : type)))
+  if (kinds.size < 2) return []
+  return [
+    `The field has several types (${field.types.join(', ')}), and a view shows only one. To see another, choose a range within its times.`,
+  ]
 }
 
 async function findEarlier(target: QueryTarget, choice: Choice, signal?: AbortSignal): Promise<Result['series']> {

@@ -9,7 +9,15 @@ import {
   quoteSqlName,
   quoteSqlString,
 } from '../../engine/client.js'
-import { anyOf, type Choice, POINT_COUNT_MAX, printSource, printTagConditions, valuesByKey } from './choice.js'
+import {
+  anyOf,
+  type Choice,
+  hasIntervals,
+  POINT_COUNT_MAX,
+  printSource,
+  printTagConditions,
+  valuesByKey,
+} from './choice.js'
 import { toNs } from './time-span.js'
 import type { Language } from './view.js'
 
@@ -24,6 +32,7 @@ function printInfluxql(choice: Choice): string[] {
   const field = `${quoteIdent(choice.field.name)}::field`
   const time = `time >= '${start}' AND time < '${end}'`
   const from = [`FROM ${printSource(choice)}`, `WHERE ${[time, ...printTagConditions(choice.tags)].join('\n  AND ')}`]
+  if (choice.fn === 'changes') return [`SELECT ${field}`, ...from, 'GROUP BY *']
   if (choice.fn === 'points') {
     return [`SELECT ${field}, *::tag`, ...from, `ORDER BY time DESC LIMIT ${POINT_COUNT_MAX}`]
   }
@@ -46,6 +55,7 @@ function printFlux(choice: Choice): string[] {
     `  |> range(start: ${start}, stop: ${end})`,
     ...filters.map((filter) => `  |> filter(fn: (r) => ${filter})`),
   ]
+  if (choice.fn === 'changes') return source
   if (choice.fn === 'points') {
     const newest = ['group()', 'sort(columns: ["_time"], desc: true)', `limit(n: ${POINT_COUNT_MAX})`]
     return [...source, ...newest.map((step) => `  |> ${step}`)]
@@ -83,8 +93,8 @@ function printSql(choice: Choice): string[] {
   const from = [`FROM ${table}`, `WHERE ${conditions.join('\n  AND ')}`]
   const field = columnOf('field', choice.field.name)
   const tags = choice.tagKeys.map((key) => columnOf('tag', key))
-  if (choice.fn === 'points') {
-    const order = `ORDER BY time DESC LIMIT ${POINT_COUNT_MAX}`
+  if (!hasIntervals(choice)) {
+    const order = `ORDER BY time${choice.fn === 'points' ? ` DESC LIMIT ${POINT_COUNT_MAX}` : ''}`
     return [`SELECT ${['time', field, ...tags].join(', ')}`, ...from, order]
   }
   const bucket = `time_bucket(INTERVAL '${printSqlInterval(choice.intervalMs)}', time, TIMESTAMPTZ '1970-01-01')`

@@ -13,6 +13,8 @@ export interface Query {
   /** Null on a server without a database. */
   readonly policy: Table['policy'] | null
   readonly isStoredOnly?: boolean
+  /** As in `QueryCall`. */
+  readonly idempotencyKey?: string
 }
 
 /** By default, times are RFC 3339 with all their digits. */
@@ -28,11 +30,16 @@ interface RunOptions {
   /** As in `QueryCall`. */
   readonly epoch?: string
   readonly rowCountMax?: number
+  /** For series of a time and a state: keeps only the rows at which the state changes, and the last row. */
+  readonly keepsChanges?: boolean
 }
 
 const ROW_COUNT_MAX = 100_000
 
-export function callOf({ text, language, policy, isStoredOnly = false }: Query, signal?: AbortSignal): QueryCall {
+export function callOf(
+  { text, language, policy, isStoredOnly = false, idempotencyKey }: Query,
+  signal?: AbortSignal,
+): QueryCall {
   return {
     text,
     isSql: language === 'sql',
@@ -43,17 +50,18 @@ export function callOf({ text, language, policy, isStoredOnly = false }: Query, 
     paramsJson: '',
     isPretty: false,
     isStoredOnly,
+    idempotencyKey,
     signal,
   }
 }
 
 /** Throws the error of the first statement that fails. */
 export async function runQuery(target: QueryTarget, query: Query, options: RunOptions = {}): Promise<Result> {
-  const { signal, epoch = '', rowCountMax = ROW_COUNT_MAX } = options
+  const { signal, epoch = '', rowCountMax = ROW_COUNT_MAX, keepsChanges = false } = options
   const series: (Result['series'][number] & { values: (readonly AnswerValue[])[] })[] = []
   const warnings = new Set<string>()
   // SQL has all its series in one list of rows.
-  const seriesRowsMax = query.language === 'sql' ? rowCountMax : POINT_COUNT_MAX
+  const seriesRowsMax = query.language === 'sql' || keepsChanges ? rowCountMax : POINT_COUNT_MAX
   let isContinued = false
   let rowCount = 0
   for await (const answer of target.query({ ...callOf(query, signal), epoch })) {
@@ -64,10 +72,12 @@ export async function runQuery(target: QueryTarget, query: Query, options: RunOp
       for (const { name = '', tags = {}, columns, values = [], partial = false } of pieces) {
         if (!isContinued) series.push({ name, tags, columns, values: [] })
         const rows = series.at(-1)!.values
-        const room = Math.min(seriesRowsMax - rows.length, rowCountMax - rowCount)
-        for (const row of values.slice(0, room)) rows.push(row)
-        if (values.length + Number(partial) > room) return { series, warnings: [...warnings], isCut: true }
-        rowCount += values.length
+        for (const row of values) {
+          if (keepsChanges && rows.length > 1 && rows.at(-1)![1] === rows.at(-2)![1]) rows[rows.length - 1] = row
+          else if (rows.length === seriesRowsMax || rowCount++ === rowCountMax)
+            return { series, warnings: [...warnings], isCut: true }
+          else rows.push(row)
+        }
         isContinued = partial
       }
     }

@@ -12,7 +12,7 @@ export interface Bounds {
 export type Span = string | Bounds
 
 export interface Intervals extends Bounds {
-  /** Both bounds are multiples of it. */
+  /** Intervals begin at its multiples, so the bounds may cut the first and the last one. */
   readonly intervalMs: number
 }
 
@@ -42,16 +42,21 @@ const SPAN_MS_MIN = 20
 /** The years 1679 to 2260: within the times of the database, also after rounding to intervals. */
 const TIME_MS_MAX = 9_170_000_000_000
 
+/** Fixed bounds stay as they are. A recent span goes on to the end of the present interval, for writers whose clocks are ahead. */
 export function intervalsOf(span: Span, nowMs: number): Intervals {
-  const { startMs, endMs } =
-    typeof span === 'string' ? { startMs: nowMs - parseDurationMs(span)!, endMs: nowMs + 1 } : span
-  const leastMs = (endMs - startMs) / INTERVAL_COUNT_MAX
+  const lengthMs = typeof span === 'string' ? parseDurationMs(span)! : span.endMs - span.startMs
+  const leastMs = lengthMs / INTERVAL_COUNT_MAX
   const intervalMs = INTERVALS_MS.find((ms) => ms >= leastMs) ?? Math.ceil(leastMs / DAY) * DAY
-  return {
-    startMs: Math.floor(startMs / intervalMs) * intervalMs,
-    endMs: Math.ceil(endMs / intervalMs) * intervalMs,
-    intervalMs,
-  }
+  if (typeof span !== 'string') return { startMs: span.startMs, endMs: span.endMs, intervalMs }
+  const startMs = Math.floor(nowMs / SECOND) * SECOND - lengthMs
+  return { startMs, endMs: Math.ceil((nowMs + 1) / intervalMs) * intervalMs, intervalMs }
+}
+
+/** Returns the shortest recent span that is as long as this one. */
+export function recentSpanLike(span: Span): string {
+  if (typeof span === 'string') return span
+  const all = [...RECENT_SPANS.keys()]
+  return all.find((recent) => parseDurationMs(recent)! >= span.endMs - span.startMs) ?? all.at(-1)!
 }
 
 /** Returns valid bounds that cover both times. */
@@ -85,6 +90,17 @@ export function printClock(ms: number, isUtc: boolean): string {
 }
 
 /** The reverse of `printClock`; NaN for any other text. */
-export function parseClock(text: string, isUtc: boolean): number {
+function parseClock(text: string, isUtc: boolean): number {
   return /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(isUtc ? `${text}Z` : text) : Number.NaN
+}
+
+/** The value of an input that shows whole seconds. */
+export function printInput(ms: number, isUtc: boolean): string {
+  return printClock(ms, isUtc).slice(0, 19)
+}
+
+/** An input that was not edited keeps its time. Its text lacks the milliseconds, and is ambiguous when the clocks go back. */
+export function parseInput(text: string, shownMs: number, isUtc: boolean): number {
+  const ms = parseClock(text, isUtc)
+  return ms === parseClock(printInput(shownMs, isUtc), isUtc) ? shownMs : ms
 }

@@ -2,6 +2,7 @@
 
 import type { AnswerValue } from '../../client/query-answer.js'
 import type { Result } from './run-query.js'
+import type { Bounds } from './time-span.js'
 import type { TagFilter } from './view.js'
 
 export interface Trace {
@@ -23,7 +24,7 @@ export interface Traces {
 
 type Series = Result['series'][number]
 
-const SILENCE_FACTOR = 20
+const SILENCE_FACTOR = 2
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z$/
 /** These columns of Flux are the same in all tables, or repeat the time range. */
 const UNINFORMATIVE = ['_start', '_stop', '_measurement']
@@ -55,12 +56,38 @@ export function joinStates(earlier: Traces | null, later: Traces | null): Traces
 
 /**
  * Returns the indexes of the points after which a series was silent. A line across that time would show values that nobody has measured.
- * A silence is much longer than the median distance of the points.
+ * A silence is more than twice as long as the upper quartile of the distances between points.
  */
 export function findSilences(timesMs: readonly number[]): number[] {
   const distances = timesMs.slice(1).map((ms, i) => ms - timesMs[i])
-  const median = distances.toSorted((a, b) => a - b)[distances.length >> 1]
-  return [...distances.keys()].filter((i) => distances[i] > SILENCE_FACTOR * Math.max(1, median))
+  const usual = distances.toSorted((a, b) => a - b)[Math.floor(0.75 * (distances.length - 1))]
+  return [...distances.keys()].filter((i) => distances[i] > SILENCE_FACTOR * Math.max(1, usual))
+}
+
+/** Returns the index of the point that a line has at this time, or -1 where it has none. A point also counts within `reachMs`. */
+export function findPointAt(timesMs: readonly number[], silences: readonly number[], ms: number, reachMs: number) {
+  const before = timesMs.findLastIndex((time) => time <= ms)
+  const [beforeMs = -Infinity, afterMs = Infinity] = [timesMs[before], timesMs[before + 1]]
+  const isOnLine = Number.isFinite(afterMs - beforeMs) && !silences.includes(before)
+  if (!isOnLine && Math.min(ms - beforeMs, afterMs - ms) > reachMs) return -1
+  return ms - beforeMs <= afterMs - ms ? before : before + 1
+}
+
+export interface StateRun extends Bounds {
+  readonly state: string
+  /** If no point in the range confirms this run, it is carried over from the point at this time. Else null. */
+  readonly carriedFromMs: number | null
+}
+
+/** A state lasts until the next point. The last one is carried over up to now, and never into the future. */
+export function runsOf({ timesMs, values }: Trace, { startMs, endMs }: Bounds, nowMs: number): StateRun[] {
+  return timesMs.flatMap((ms, i): StateRun[] => {
+    const state = String(values[i])
+    const run = { state, startMs: Math.max(ms, startMs), endMs: timesMs[i + 1] ?? Math.min(endMs, nowMs) }
+    if (ms >= startMs && i < timesMs.length - 1) return [{ ...run, carriedFromMs: null }]
+    const point = ms < startMs ? [] : [{ state, startMs: ms, endMs: ms, carriedFromMs: null }]
+    return run.startMs < run.endMs ? [...point, { ...run, carriedFromMs: ms }] : point
+  })
 }
 
 function tracesOfSeries(series: Series, kind: Traces['kind'], name: string): Trace[] {

@@ -1,25 +1,20 @@
-/** What the console must know about a typed query without running it. Pure. */
+/** What the console must know about a typed query without running it. */
 
 import type { ClientError } from '../../client/client-error.js'
-import type { Language } from './view.js'
+import { EFFECT_PATH, type Effect } from '../../client/documents/effect-document.js'
+import type { ConsoleClient } from './console-client.js'
+import type { Query } from './run-query.js'
 
-/**
- * Only such a text runs without a click, and only such a text is put into the address. The tests are stricter than the grammars, so that
- * no spelling passes them: they also reject a read that merely has one of these words in a name.
- */
-const ONLY_READS = {
-  influxql: (text) => /^\s*(SELECT|SHOW)\s/i.test(text) && !/INTO|;\s*\S/i.test(text),
-  // Without an import, `to` is the only function that writes.
-  flux: (text) => !/import|to(?!\w)/.test(text),
-  sql: () => true,
-} satisfies Record<Language, (text: string) => boolean>
-
-export function onlyReads(text: string, language: Language): boolean {
-  return ONLY_READS[language](text)
+/** Only a text that reads runs without a click, and enters the address. Throws the error of a text that the server cannot parse. */
+export async function findEffect(client: ConsoleClient, { text, language }: Query, signal?: AbortSignal) {
+  if (language === 'sql') return 'reads'
+  const body = { language, query: text }
+  return (await client.json<{ effect: Effect }>(EFFECT_PATH, { method: 'POST', body, signal })).effect
 }
 
-export function mayRemoveData(text: string, language: Language): boolean {
-  return language === 'influxql' && !onlyReads(text, language) && /\b(ALTER|DELETE|DROP|REPAIR)\b/i.test(text)
+/** A query with a date does not follow new points. */
+export function hasDate(text: string): boolean {
+  return /\d{4}-\d\d-\d\d/.test(text)
 }
 
 /** Each language has its own words for the line and the column. */

@@ -8,8 +8,8 @@ import { boundsAround, DEFAULT_SPAN, RECENT_SPANS, type Span } from './time-span
 export const LANGUAGES = { influxql: 'InfluxQL', flux: 'Flux', sql: 'SQL' } as const
 export type Language = keyof typeof LANGUAGES
 
-/** With `auto`, a chart has the minimum and maximum of each interval, and a table has the points. */
-export const FUNCTIONS = ['auto', 'mean', 'min', 'max', 'sum', 'count'] as const
+/** `auto` is the minimum and maximum of each interval, or the changes of a state. */
+export const FUNCTIONS = ['auto', 'mean', 'min', 'max', 'sum', 'count', 'points'] as const
 
 /** A series must have one of the listed values of each listed key. The value '' stands for a series without that tag. */
 export type TagFilter = readonly (readonly [key: string, value: string])[]

@@ -16,7 +16,7 @@ import { Start } from './start.js'
 const SAMPLE_EVERY_MS = 2000
 
 export function App({ client }: { readonly client: ConsoleClient }) {
-  const { value: session, error, reload } = useLoad('session', (signal) => client.session(signal))
+  const { lastValue: session, error, reload } = useLoad(['session'], (signal) => client.session(signal))
   useEffect(() => {
     client.onLoginLost = reload
   })
@@ -32,21 +32,27 @@ export function App({ client }: { readonly client: ConsoleClient }) {
       </main>
     )
   if (session.state === 'login' || session.state === 'setup')
-    return <Start client={client} state={session.state} onDone={reload} />
-  return <Pages client={client} session={session} reloadSession={reload} />
+    return <Start key={session.state} client={client} state={session.state} />
+  return <Pages key={session.name} client={client} session={session} error={error} />
 }
 
-function Pages(props: { readonly client: ConsoleClient; readonly session: SessionDocument; reloadSession(): void }) {
-  const { client, session } = props
+interface PagesProps {
+  readonly client: ConsoleClient
+  readonly session: SessionDocument
+  /** Why the session could not be loaded again. */
+  readonly error: Error | null
+}
+
+function Pages({ client, session, error }: PagesProps) {
   const { page } = useView()
   const sample = useLoad(
-    session.may_monitor ? 'sample' : null,
+    session.may_monitor ? ['sample'] : null,
     async (signal) => readServerSample(await client.json('/api/v1/top', { signal })),
     { refreshMs: SAMPLE_EVERY_MS },
   )
   return (
-    <ServerContext value={{ ...props, sample: sample.value }}>
-      <Header sampleError={sample.error} />
+    <ServerContext value={{ client, session, sample: sample.value }}>
+      <Header error={sample.error ?? error} />
       {page === 'connect' ? <Connect /> : <Explore />}
     </ServerContext>
   )

@@ -1,16 +1,23 @@
 /** The top of every page: navigation, the verdict on the server, the time zone and the login. */
 
 import { SESSION_PATH } from '../../client/documents/session-document.js'
+import type { Change } from '../model/change.js'
+import { isUnanswered } from '../model/with-timeout.js'
 import { useAction } from './hooks/use-action.js'
+import { forgetKept } from './hooks/use-kept.js'
 import { useServer } from './hooks/use-server.js'
 import { addressOf, show, useView } from './hooks/use-view.js'
-import { Logo, Menu, Segments } from './parts/controls.js'
+import { ActionButton, Logo, Menu, Segments } from './parts/controls.js'
 import { Failure, sentenceOf } from './parts/states.js'
 
-export function Header({ sampleError }: { readonly sampleError: Error | null }) {
-  const { client, session, reloadSession } = useServer()
+export function Header({ error }: { readonly error: Error | null }) {
+  const { client, session } = useServer()
   const { page, isUtc } = useView()
   const logOut = useAction()
+  const endSession = async (change: Change) => {
+    await change.send((signal) => client.json(SESSION_PATH, { method: 'DELETE', signal }))
+    forgetKept()
+  }
   return (
     <header className="header">
       <Logo />
@@ -22,7 +29,7 @@ export function Header({ sampleError }: { readonly sampleError: Error | null }) 
           Connect
         </a>
       </nav>
-      <Verdict error={sampleError} />
+      <Verdict error={error} />
       <Segments
         label="Time zone"
         options={{ local: 'Local', utc: 'UTC' }}
@@ -30,13 +37,9 @@ export function Header({ sampleError }: { readonly sampleError: Error | null }) 
         onChange={(zone) => show({ isUtc: zone === 'utc' })}
       />
       {session.state === 'logged-in' && (
-        <button
-          type="button"
-          title={`Logged in as ${session.name}`}
-          onClick={() => logOut.run(() => client.json(SESSION_PATH, { method: 'DELETE' }).then(reloadSession))}
-        >
+        <ActionButton action={logOut} title={`Logged in as ${session.name}`} onClick={() => logOut.run(endSession)}>
           Log out
-        </button>
+        </ActionButton>
       )}
       <Failure error={logOut.error} />
     </header>
@@ -49,7 +52,7 @@ function Verdict({ error }: { readonly error: Error | null }) {
   if (error)
     return (
       <span className="verdict critical" title={error.message}>
-        No response
+        {isUnanswered(error) && error.status !== 503 ? 'No response' : sentenceOf(error.message)}
       </span>
     )
   if (!verdict) return null

@@ -3,6 +3,9 @@
 import { createRoot } from 'react-dom/client'
 import { ConsoleClient } from '../model/console-client.js'
 import { App } from './app.js'
+import { keepFocus } from './keep-focus.js'
 
 const client = new ConsoleClient(new URL('.', location.href).href)
-createRoot(document.getElementById('console')!).render(<App client={client} />)
+const root = document.getElementById('console')!
+keepFocus(root)
+createRoot(root).render(<App client={client} />)

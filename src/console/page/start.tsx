@@ -2,47 +2,43 @@
 
 import { type FormEvent, useState } from 'react'
 import { SESSION_PATH } from '../../client/documents/session-document.js'
-import type { ConsoleClient } from '../model/console-client.js'
+import type { ConsoleClient, RouteCall } from '../model/console-client.js'
 import { useAction } from './hooks/use-action.js'
 import { show } from './hooks/use-view.js'
-import { Input, Logo, readForm, Segments } from './parts/controls.js'
+import { ActionButton, Input, Logo, readForm, Segments } from './parts/controls.js'
 import { Failure } from './parts/states.js'
 
 interface StartProps {
   readonly client: ConsoleClient
   readonly state: 'login' | 'setup'
-  onDone(): void
 }
 
 const PASSWORD_LENGTH_MIN = 8
 
-export function Start({ client, state, onDone }: StartProps) {
+export function Start({ client, state }: StartProps) {
   const [way, setWay] = useState<'password' | 'token'>('password')
-  const { run, isRunning, error } = useAction()
+  const action = useAction()
   const submit = (event: FormEvent<HTMLFormElement>) => {
-    const { username, password, repeated, token, org, bucket } = readForm(event)
-    run(async () => {
-      let unusedToken: string | undefined
+    const { password, repeated, ...names } = readForm(event)
+    const [username, token, org, bucket] = ['username', 'token', 'org', 'bucket'].map((key) => names[key]?.trim())
+    action.run(async (change) => {
+      const post = (path: string, call: RouteCall) =>
+        change.send((signal) => client.json(path, { method: 'POST', signal, ...call }))
       if (state === 'setup') {
         if (password !== repeated) throw new Error('the two passwords differ')
-        const body = { username, password, org, bucket }
-        unusedToken = (await client.json<{ auth: { id: string } }>('/api/v2/setup', { method: 'POST', body })).auth.id
+        if (username.includes(':')) throw new Error('a login cannot send a user name with a colon; choose another name')
+        // If the server is set up already, the login tells whether an earlier attempt of this form has done that.
+        await post('/api/v2/setup', { body: { username, password, org, bucket } }).catch((error) => {
+          if (!/^onboarding has already been completed/.test(error.message)) throw error
+        })
         show({ page: 'connect' })
       }
       const authorization =
-        token === undefined ? `Basic ${btoa(bytesOf(`${username}:${password}`))}` : `Token ${bytesOf(token.trim())}`
-      await client.json(SESSION_PATH, { method: 'POST', authorization }).catch((error) => {
-        throw error.status === 401
-          ? new Error(
-              token === undefined
-                ? 'the user name or the password is wrong'
-                : 'this token is unknown, expired or inactive',
-            )
-          : error
+        token === undefined ? `Basic ${btoa(bytesOf(`${username}:${password}`))}` : `Token ${bytesOf(token)}`
+      await post(SESSION_PATH, { authorization }).catch((error) => {
+        if (error.status !== 401) throw error
+        throw new Error(token ? 'this token is unknown, expired or inactive' : 'the user name or the password is wrong')
       })
-      // The setup also makes an admin's token, which nobody gets to see.
-      if (unusedToken) await client.json(`/api/v2/authorizations/${unusedToken}`, { method: 'DELETE' }).finally(onDone)
-      else onDone()
     })
   }
   return (
@@ -83,10 +79,10 @@ export function Start({ client, state, onDone }: StartProps) {
             />
           </>
         )}
-        <Failure error={error} />
-        <button type="submit" className="primary" disabled={isRunning}>
+        <Failure error={action.error} />
+        <ActionButton action={action} type="submit" className="primary">
           {state === 'setup' ? 'Set up' : 'Log in'}
-        </button>
+        </ActionButton>
       </form>
     </main>
   )

@@ -11,6 +11,8 @@ import { plotOf, STATE_ROW_PIXELS } from './plot-options.js'
 interface ChartProps {
   readonly traces: Traces
   readonly bounds: Bounds
+  /** No state is carried over beyond it. */
+  readonly nowMs: number
   readonly isUtc: boolean
   /** What a drag marks. */
   readonly marks: 'times' | 'box' | null
@@ -27,7 +29,7 @@ type Position = readonly [x: number, y: number]
 const DRAG_PIXELS_MIN = 4
 const DARK = matchMedia('(prefers-color-scheme: dark)')
 
-export function Chart({ traces, bounds, isUtc, marks, box, onMark, onChoose }: ChartProps) {
+export function Chart({ traces, bounds, nowMs, isUtc, marks, box, onMark, onChoose }: ChartProps) {
   const frame = useRef<HTMLDivElement>(null)
   // A new object for each size, because the marks depend on the size.
   const [drawn, setDrawn] = useState<{ readonly plot: uPlot } | null>(null)
@@ -39,7 +41,13 @@ export function Chart({ traces, bounds, isUtc, marks, box, onMark, onChoose }: C
   // biome-ignore lint/correctness/useExhaustiveDependencies: the theme changes the computed style.
   useEffect(() => {
     const element = frame.current!
-    const [options, data] = plotOf({ ...traces, bounds: { startMs, endMs }, isUtc, style: getComputedStyle(element) })
+    const [options, data] = plotOf({
+      ...traces,
+      bounds: { startMs, endMs },
+      nowMs,
+      isUtc,
+      style: getComputedStyle(element),
+    })
     const size = () => ({ width: element.clientWidth, height: element.clientHeight })
     const draw = [...(options.hooks?.draw ?? []), (plot: uPlot) => setDrawn({ plot })]
     const plot = new uPlot({ ...options, ...size(), hooks: { draw } }, data, element)
@@ -49,7 +57,7 @@ export function Chart({ traces, bounds, isUtc, marks, box, onMark, onChoose }: C
       observer.disconnect()
       plot.destroy()
     }
-  }, [traces, startMs, endMs, isUtc, isDark])
+  }, [traces, startMs, endMs, nowMs, isUtc, isDark])
 
   const plot = drawn?.plot
   /** Within the area of the lines. */
@@ -58,6 +66,8 @@ export function Chart({ traces, bounds, isUtc, marks, box, onMark, onChoose }: C
     return [Math.max(0, Math.min(width, clientX - left)), Math.max(0, Math.min(height, clientY - top))]
   }
   const begin = (event: PointerEvent<HTMLElement>) => {
+    // A finger does not hover, so a tap shows the values, and they stay.
+    setCursorMs(plot!.posToVal(positionOf(event)[0], 'x'))
     if (marks === null || event.button !== 0) return
     event.currentTarget.setPointerCapture(event.pointerId)
     setDrag([positionOf(event), positionOf(event)])
@@ -83,11 +93,11 @@ export function Chart({ traces, bounds, isUtc, marks, box, onMark, onChoose }: C
         aria-label={`A chart of ${traces.traces.length} series. The table has the same values.`}
         {...(plot && { onPointerDown: begin, onPointerMove: move, onPointerUp: end })}
         onPointerCancel={() => setDrag(null)}
-        onPointerLeave={() => setCursorMs(null)}
+        onPointerLeave={({ pointerType }) => pointerType === 'touch' || setCursorMs(null)}
       >
         {plot && corners && <div className="mark" style={placeOf(plot, corners, marks === 'times')} />}
       </div>
-      <Legend traces={traces} cursorMs={cursorMs} isUtc={isUtc} onChoose={onChoose} />
+      <Legend traces={traces} bounds={bounds} nowMs={nowMs} cursorMs={cursorMs} isUtc={isUtc} onChoose={onChoose} />
     </>
   )
 }

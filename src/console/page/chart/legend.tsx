@@ -1,44 +1,56 @@
-/** Names the colours of a chart. Each line has its value at the cursor, or else the range of all its values. */
+/** Names the colours of a chart. Each series has its value at the cursor, or else the range of its values or its last state. */
 
 import { useMemo } from 'react'
 import type { AnswerValue } from '../../../client/query-answer.js'
-import { formatMoment } from '../../model/time-span.js'
-import type { Trace, Traces } from '../../model/traces.js'
+import { formatSeconds } from '../../../client/text/format-number.js'
+import { type Bounds, formatMoment } from '../../model/time-span.js'
+import { findPointAt, findSilences, runsOf, type Trace, type Traces } from '../../model/traces.js'
 import { colourOf, statesOf } from './plot-options.js'
 
 interface LegendProps {
   readonly traces: Traces
+  readonly bounds: Bounds
+  readonly nowMs: number
   readonly cursorMs: number | null
   readonly isUtc: boolean
   readonly onChoose: ((trace: Trace) => void) | null
 }
 
-const STATE_COUNT_MAX = 20
+type Reader = (cursorMs: number | null) => string
 
-export function Legend({ traces: { kind, traces }, cursorMs, isUtc, onChoose }: LegendProps) {
+const STATE_COUNT_MAX = 20
+/** The cursor finds a lone point within this share of the chart's width. */
+const REACH_SHARE = 0.003
+const NO_VALUE = 'no value'
+
+export function Legend({ traces: { kind, traces }, bounds, nowMs, cursorMs, isUtc, onChoose }: LegendProps) {
+  const { startMs, endMs } = bounds
   const states = useMemo(() => (kind === 'states' ? statesOf(traces) : []), [kind, traces])
+  const readers = useMemo(
+    () => traces.map((trace) => (kind === 'states' ? readStates : readNumbers)(trace, { startMs, endMs }, nowMs)),
+    [kind, traces, startMs, endMs, nowMs],
+  )
   return (
     <div className="legend">
-      {kind === 'numbers' &&
-        [...traces.entries()].map(([index, trace]) => {
-          const entry = (
-            <>
-              <Swatch index={index} /> {trace.label} <b>{describeValue(trace, cursorMs)}</b>
-            </>
-          )
-          if (onChoose === null || traces.length === 1) return <span key={index}>{entry}</span>
-          return (
-            <button key={index} type="button" title="Show only this series" onClick={() => onChoose(trace)}>
-              {entry}
-            </button>
-          )
-        })}
       {states.slice(0, STATE_COUNT_MAX).map((state, index) => (
         <span key={state}>
           <Swatch index={index} /> {state}
         </span>
       ))}
       {states.length > STATE_COUNT_MAX && <span className="muted">and {states.length - STATE_COUNT_MAX} more</span>}
+      {[...traces.entries()].map(([index, trace]) => {
+        const entry = (
+          <>
+            {kind === 'numbers' && <Swatch index={index} />} {trace.label} <b>{readers[index](cursorMs)}</b>
+          </>
+        )
+        if (onChoose === null || traces.length === 1) return <span key={index}>{entry}</span>
+        return (
+          <button key={index} type="button" title="Show only this series" onClick={() => onChoose(trace)}>
+            {entry}
+          </button>
+        )
+      })}
       <span className="cursor">
         {cursorMs !== null && formatMoment(new Date(cursorMs).toISOString(), isUtc).slice(0, 19)}
       </span>
@@ -47,24 +59,32 @@ export function Legend({ traces: { kind, traces }, cursorMs, isUtc, onChoose }: 
 }
 
 function Swatch({ index }: { readonly index: number }) {
-  return <i style={{ background: `var(${colourOf(index)})` }} />
+  return <i style={{ background: colourOf(index) }} />
 }
 
-function describeValue({ timesMs, values, lows }: Trace, cursorMs: number | null): string {
-  if (timesMs.length === 0) return ''
-  const index = cursorMs === null ? null : nearestIndex(timesMs, cursorMs)
-  const low = shorten(index === null ? (lows ?? values).reduce((a, b) => (b! < a! ? b : a)) : (lows ?? values)[index])
-  const high = shorten(index === null ? values.reduce((a, b) => (b! > a! ? b : a)) : values[index])
-  return low === high ? high : `${low} to ${high}`
+function readNumbers({ timesMs, values, lows }: Trace, { startMs, endMs }: Bounds): Reader {
+  const silences = findSilences(timesMs)
+  return (cursorMs) => {
+    const index = cursorMs === null ? null : findPointAt(timesMs, silences, cursorMs, REACH_SHARE * (endMs - startMs))
+    if (index === -1 || timesMs.length === 0) return NO_VALUE
+    const low = shorten(index === null ? (lows ?? values).reduce((a, b) => (b! < a! ? b : a)) : (lows ?? values)[index])
+    const high = shorten(index === null ? values.reduce((a, b) => (b! > a! ? b : a)) : values[index])
+    return low === high ? high : `${low} to ${high}`
+  }
 }
 
-function nearestIndex(timesMs: readonly number[], ms: number): number {
-  const after = timesMs.findIndex((time) => time >= ms)
-  if (after === -1) return timesMs.length - 1
-  return after > 0 && ms - timesMs[after - 1] < timesMs[after] - ms ? after - 1 : after
+function readStates(trace: Trace, bounds: Bounds, nowMs: number): Reader {
+  const runs = runsOf(trace, bounds, nowMs)
+  return (cursorMs) => {
+    const run =
+      cursorMs === null ? runs.at(-1) : runs.findLast(({ startMs, endMs }) => startMs <= cursorMs && cursorMs <= endMs)
+    if (run === undefined) return NO_VALUE
+    if (run.carriedFromMs === null) return run.state
+    return `${run.state}, carried over from ${formatSeconds((nowMs - run.carriedFromMs) / 1000)} ago`
+  }
 }
 
-/** The table has all digits. */
+/** Hides the noise of a mean. The table has all digits. */
 function shorten(value: AnswerValue): string {
-  return String(typeof value === 'number' && Math.abs(value) < 1e6 ? Number(value.toPrecision(6)) : value)
+  return String(typeof value === 'number' && Math.abs(value) < 1e6 ? Number(value.toPrecision(10)) : value)
 }

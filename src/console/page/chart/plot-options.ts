@@ -4,10 +4,11 @@ import uPlot from 'uplot'
 import type { AnswerValue } from '../../../client/query-answer.js'
 import { DAY_MS } from '../../../engine/client.js'
 import { type Bounds, printClock } from '../../model/time-span.js'
-import { findSilences, type Trace, type Traces } from '../../model/traces.js'
+import { findSilences, runsOf, type Trace, type Traces } from '../../model/traces.js'
 
 export interface PlotParts extends Traces {
   readonly bounds: Bounds
+  readonly nowMs: number
   readonly isUtc: boolean
   /** Has the colours of the present theme, as custom properties. */
   readonly style: CSSStyleDeclaration
@@ -17,12 +18,17 @@ const COLOUR_COUNT = 10
 const FONT = '12px system-ui, sans-serif'
 /** The mode of `uPlot.join` in which a gap of one series goes on across the times of the others. */
 const NULL_EXPAND = 2
-/** A line with so few points gets a dot for each. So does each end of a silence, or a lone point would be invisible. */
+/** A line with so few points gets a dot for each. So does a lone point, which would be invisible. */
 const DOTTED_COUNT_MAX = 60
+const CARRIED_OPACITY = 0.25
+/** Hues that are this far apart never repeat. */
+const GOLDEN_ANGLE = 137.5
 export const STATE_ROW_PIXELS = 46
 
-export function colourOf(index: number): string {
-  return `--series-${index % COLOUR_COUNT}`
+/** A canvas knows no custom properties, so it needs `style`. */
+export function colourOf(index: number, style?: CSSStyleDeclaration): string {
+  if (index >= COLOUR_COUNT) return `hsl(${index * GOLDEN_ANGLE} 55% ${index % 2 === 0 ? 42 : 58}%)`
+  return style?.getPropertyValue(`--series-${index}`) ?? `var(--series-${index})`
 }
 
 /** In the order of their colours. */
@@ -62,12 +68,14 @@ export function plotOf(parts: PlotParts): [Omit<uPlot.Options, 'width' | 'height
   const series: uPlot.Series[] = [{}]
   const bands: uPlot.Band[] = []
   const tables = traces.map(({ timesMs, values, lows }, index) => {
-    const stroke = style.getPropertyValue(colourOf(index))
+    const stroke = colourOf(index, style)
     const edges = lows === null ? [values] : [values, lows]
-    if (lows !== null) bands.push({ series: [series.length, series.length + 1], fill: `${stroke}55` })
+    if (lows !== null)
+      bands.push({ series: [series.length, series.length + 1], fill: `color-mix(in srgb, ${stroke} 33%, transparent)` })
     const silences = new Set(findSilences(timesMs))
-    const isAtSilence = (_ms: number, i: number) => silences.has(i - 1) || silences.has(i)
-    const dotted = new Set(timesMs.length <= DOTTED_COUNT_MAX ? timesMs : timesMs.filter(isAtSilence))
+    const isLone = (_ms: number, i: number) =>
+      (i === 0 || silences.has(i - 1)) && (i === timesMs.length - 1 || silences.has(i))
+    const dotted = new Set(timesMs.length <= DOTTED_COUNT_MAX ? timesMs : timesMs.filter(isLone))
     const filter = ({ data: [all] }: uPlot) => Array.from(all, (ms, i) => (dotted.has(ms) ? [i] : [])).flat()
     series.push(...edges.map(() => ({ stroke, width: 1.25, points: { show: false, size: 6, fill: stroke, filter } })))
     // A null ends the line.
@@ -109,33 +117,32 @@ function printTick(ms: number, stepMs: number, isUtc: boolean): string {
   return clock.slice(0, stepMs >= 60_000 ? 5 : stepMs >= 1000 ? 8 : 12)
 }
 
-/** A state lasts until the next point, and has at least one pixel. Long states are drawn first, so that they cover no short one. */
-function drawStates(plot: uPlot, { traces, bounds, style }: PlotParts): void {
+/** A state has at least one pixel, and is pale where it is carried over. Long states are drawn first, so that they cover no short one. */
+function drawStates(plot: uPlot, { traces, bounds, nowMs, style }: PlotParts): void {
   const { ctx, bbox } = plot
   const ratio = uPlot.pxRatio
-  const colours = new Map(statesOf(traces).map((state, index) => [state, style.getPropertyValue(colourOf(index))]))
+  const colours = new Map(statesOf(traces).map((state, index) => [state, colourOf(index, style)]))
   const xOf = (ms: number) => plot.valToPos(Math.max(bounds.startMs, Math.min(bounds.endMs, ms)), 'x', true)
   ctx.save()
   ctx.font = FONT.replace('12', String(12 * ratio))
   ctx.textAlign = 'left'
   ctx.textBaseline = 'middle'
-  for (const [row, { label, timesMs, values }] of traces.entries()) {
+  for (const [row, trace] of traces.entries()) {
     const top = bbox.top + row * STATE_ROW_PIXELS * ratio
     ctx.fillStyle = style.getPropertyValue('--text')
-    ctx.fillText(label, bbox.left, top + 8 * ratio)
-    const starts = [...values.keys()].filter((i) => i === 0 || values[i] !== values[i - 1])
-    const runs = starts.map((i, place) => {
-      const left = xOf(timesMs[i])
-      return {
-        state: String(values[i]),
-        left,
-        width: Math.max(ratio, xOf(timesMs[starts[place + 1]] ?? bounds.endMs) - left),
-      }
-    })
-    for (const { state, left, width } of runs.sort((a, b) => b.width - a.width)) {
+    ctx.fillText(trace.label, bbox.left, top + 8 * ratio)
+    const runs = runsOf(trace, bounds, nowMs).map(({ state, startMs, endMs, carriedFromMs }) => ({
+      state,
+      isCarried: carriedFromMs !== null,
+      left: xOf(startMs),
+      width: Math.max(ratio, xOf(endMs) - xOf(startMs)),
+    }))
+    for (const { state, isCarried, left, width } of runs.sort((a, b) => b.width - a.width)) {
       ctx.fillStyle = colours.get(state)!
+      ctx.globalAlpha = isCarried ? CARRIED_OPACITY : 1
       ctx.fillRect(left, top + 18 * ratio, width, 22 * ratio)
-      ctx.fillStyle = style.getPropertyValue('--surface')
+      ctx.globalAlpha = 1
+      ctx.fillStyle = style.getPropertyValue(isCarried ? '--text' : '--surface')
       if (width > 24 * ratio && ctx.measureText(state).width + 12 * ratio < width)
         ctx.fillText(state, left + 6 * ratio, top + 29 * ratio)
     }

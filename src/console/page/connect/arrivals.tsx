@@ -1,10 +1,11 @@
 /** What the server has heard from clients: accepted requests, the newest points, and each refusal with its reason. */
 
-import { describeClient, hintOfCause } from '../../../client/documents/refusal-causes.js'
+import { describeClient } from '../../../client/documents/refusal-causes.js'
 import type { SessionPolicy } from '../../../client/documents/session-document.js'
 import { describeEarly } from '../../../client/explain-empty-range.js'
 import { countedWithCommas } from '../../../client/text/format-counted.js'
 import { formatSeconds } from '../../../client/text/format-number.js'
+import { type ExpectedClient, findArrivals, hintOfRefusal } from '../../model/find-arrivals.js'
 import { toNs } from '../../model/time-span.js'
 import { useMeasurements } from '../hooks/use-measurements.js'
 import { useServer } from '../hooks/use-server.js'
@@ -13,47 +14,12 @@ import { Age } from '../parts/age.js'
 import { NO_CHOICE } from '../parts/policy-select.js'
 import { Failure, Loading, Notice, sentenceOf } from '../parts/states.js'
 
-interface ArrivalsProps {
-  readonly policy: SessionPolicy
-  readonly use: 'write' | 'query'
-  /** The name of a new token. Other clients then do not count as its first request. */
-  readonly user: string | null
-}
-
 const LIST_EVERY_MS = 2000
 const SHOWN_COUNT_MAX = 5
-const RECENT_SECONDS = 900
-/** The usual hints name commands for what this page does itself. */
-const HINTS = new Map([
-  ['login', "Correct the client's token or password, or create a new token above"],
-  ['privilege', 'Create a token for it above'],
-  ['database', 'Correct the name in the client, or create it above'],
-])
 
-export function Arrivals({ policy, use, user }: ArrivalsProps) {
+export function Arrivals({ policy, use, user }: ExpectedClient & { readonly policy: SessionPolicy }) {
   const { session, sample } = useServer()
-  const nodes = sample?.nodes ?? []
-  const latest = <Entry extends { readonly idleSeconds: number }>(entries: Entry[]) =>
-    entries
-      .filter(({ idleSeconds }) => idleSeconds < RECENT_SECONDS)
-      .sort((a, b) => a.idleSeconds - b.idleSeconds)
-      .slice(0, SHOWN_COUNT_MAX)
-  const accepted = latest(
-    nodes
-      .flatMap(({ id, clients }) => clients.map((client) => ({ ...client, id })))
-      .filter(
-        (client) =>
-          client.database === policy.database &&
-          (use === 'write' ? client.pointCount : client.queryCount) > 0 &&
-          (user ?? client.user) === client.user,
-      ),
-  )
-  // A client with a wrong name, path or token may not have reached this database, so the refusals of all count.
-  const refusals = latest(
-    nodes
-      .flatMap(({ id, refusals }) => refusals.map((refusal) => ({ ...refusal, id })))
-      .filter((refusal) => refusal.use === use || refusal.cause === 'unsupported'),
-  )
+  const { accepted, refusals } = findArrivals(sample?.nodes ?? [], { policy, use, user })
   return (
     <section className="card">
       <h2>3. Watch {use === 'write' ? 'its points' : 'its queries'} arrive</h2>
@@ -61,8 +27,8 @@ export function Arrivals({ policy, use, user }: ArrivalsProps) {
         <Notice key={`${client.id} ${describeClient(client)}`} kind="success">
           {describeClient(client)} has sent{' '}
           {use === 'write'
-            ? countedWithCommas(client.pointCount, 'point')
-            : countedWithCommas(client.queryCount, 'query', 'queries')}
+            ? countedWithCommas(client.count, 'point')
+            : countedWithCommas(client.count, 'query', 'queries')}
           , most recently {formatSeconds(client.idleSeconds)} ago.
         </Notice>
       ))}
@@ -70,12 +36,12 @@ export function Arrivals({ policy, use, user }: ArrivalsProps) {
         <Loading>Waiting for the first {use === 'write' ? 'point' : 'query'}…</Loading>
       )}
       {refusals.map((refusal) => (
-        <Notice key={`${refusal.id} ${refusal.cause} ${describeClient(refusal)}`} kind="warning">
+        <Notice key={`${refusal.id} ${refusal.use} ${refusal.cause} ${describeClient(refusal)}`} kind="warning">
           <span>
             <b>Refused {formatSeconds(refusal.idleSeconds)} ago:</b> {refusal.reason}
             <small>
               {countedWithCommas(refusal.count, 'request')} of {describeClient(refusal)}.{' '}
-              {sentenceOf(HINTS.get(refusal.cause) ?? hintOfCause(refusal.cause))}
+              {sentenceOf(hintOfRefusal(refusal))}
             </small>
           </span>
         </Notice>

@@ -5,11 +5,13 @@ import type { SessionPolicy } from '../../../client/documents/session-document.j
 import { runStatement } from '../../../client/run-statement.js'
 import { countedWithCommas } from '../../../client/text/format-counted.js'
 import { formatDuration, quoteName } from '../../../engine/client.js'
+import type { Change } from '../../model/change.js'
 import { toNs } from '../../model/time-span.js'
+import { withTimeout } from '../../model/with-timeout.js'
 import { useAction } from '../hooks/use-action.js'
 import { useServer } from '../hooks/use-server.js'
 import { show } from '../hooks/use-view.js'
-import { Input, readForm } from '../parts/controls.js'
+import { ActionButton, Input, readForm } from '../parts/controls.js'
 import { NO_CHOICE, PolicySelect, titleOf } from '../parts/policy-select.js'
 import { Failure, Notice } from '../parts/states.js'
 
@@ -52,23 +54,25 @@ export function BucketStep({
 }
 
 function BucketForm({ noun, onDone }: { readonly noun: string; onDone(): void }) {
-  const { client, session, reloadSession } = useServer()
-  const { run, isRunning, error } = useAction()
-  const create = async (name: string, seconds: number) => {
+  const { client, session } = useServer()
+  const action = useAction()
+  const create = async (change: Change, name: string, seconds: number) => {
+    const find = async (signal: AbortSignal) =>
+      (await client.session(signal)).policies.find((policy) => titleOf(policy) === name)
     // Both ways would accept an existing name, and leave its retention as it is.
-    if (session.policies.some((policy) => titleOf(policy) === name))
-      throw new Error(`a ${noun} of this name exists already`)
-    if (session.influxdb_version === 2) {
-      const retentionRules = [{ type: 'expire', everySeconds: seconds }]
-      await client.json('/api/v2/buckets', { method: 'POST', body: { name, retentionRules } })
-    } else
-      await runStatement(
-        client,
-        `CREATE DATABASE ${quoteName(name)}${seconds === 0 ? '' : ` WITH DURATION ${seconds}s`}`,
-      )
-    const made = (await client.session()).policies.find((policy) => titleOf(policy) === name)
+    if (await withTimeout(find)) throw new Error(`a ${noun} of this name exists already`)
+    const body = { name, retentionRules: [{ type: 'expire', everySeconds: seconds }] }
+    const text = `CREATE DATABASE ${quoteName(name)}${seconds === 0 ? '' : ` WITH DURATION ${seconds}s`}`
+    const made = await change.send(async (signal) => {
+      if (session.influxdb_version === 1) await runStatement(client, text, { signal })
+      else
+        await client.json('/api/v2/buckets', { method: 'POST', body, signal }).catch(async (error) => {
+          // An earlier attempt may have made it.
+          if (!(await find(signal))) throw error
+        })
+      return await find(signal)
+    })
     if (made) show({ ...NO_CHOICE, database: made.database, policy: made.name })
-    reloadSession()
     onDone()
   }
   return (
@@ -76,7 +80,7 @@ function BucketForm({ noun, onDone }: { readonly noun: string; onDone(): void })
       className="row"
       onSubmit={(event) => {
         const { name, seconds } = readForm(event)
-        run(() => create(name.trim(), Number(seconds)))
+        action.run((change) => create(change, name.trim(), Number(seconds)))
       }}
     >
       <Input label="Name" name="name" placeholder="such as sensors" />
@@ -90,10 +94,10 @@ function BucketForm({ noun, onDone }: { readonly noun: string; onDone(): void })
           ))}
         </select>
       </label>
-      <button type="submit" className="primary" disabled={isRunning}>
+      <ActionButton action={action} type="submit" className="primary">
         Create the {noun}
-      </button>
-      <Failure error={error} />
+      </ActionButton>
+      <Failure error={action.error} />
     </form>
   )
 }

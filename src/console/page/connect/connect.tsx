@@ -2,19 +2,23 @@
 
 import { useState } from 'react'
 import type { SessionPolicy } from '../../../client/documents/session-document.js'
-import { type CreatedTokens, TOKENS_PATH } from '../../../client/documents/token-documents.js'
+import { type CreatedTokens, TOKENS_PATH, type TokenDocument } from '../../../client/documents/token-documents.js'
+import type { Change } from '../../model/change.js'
 import { CLIENTS, type ClientName, type Connection } from '../../model/client-settings.js'
+import { LANGUAGES, type Language } from '../../model/view.js'
+import { withTimeout } from '../../model/with-timeout.js'
 import { useAction } from '../hooks/use-action.js'
+import { useKept } from '../hooks/use-kept.js'
 import { useServer } from '../hooks/use-server.js'
 import { useView } from '../hooks/use-view.js'
-import { CopyButton, Input, readForm, Segments } from '../parts/controls.js'
+import { ActionButton, CopyButton, Input, readForm, Segments } from '../parts/controls.js'
 import { findPolicy } from '../parts/policy-select.js'
 import { Failure, Notice } from '../parts/states.js'
 import { Arrivals } from './arrivals.js'
 import { BucketStep } from './bucket-step.js'
 import { TokenList } from './token-list.js'
 
-/** Its value exists only here, until the page is left. */
+/** Its value exists only in this tab, until a reload or a logout. */
 interface NewToken {
   readonly name: string
   readonly value: string
@@ -27,14 +31,23 @@ const PLACEHOLDER = { name: 'TOKEN_NAME', value: 'YOUR_TOKEN' }
 export function Connect() {
   const { client: server, session } = useServer()
   const policies = session.policies.filter(({ is_rollup }) => !is_rollup)
-  const policy = findPolicy(policies, useView())
-  const [clientName, setClientName] = useState<ClientName>('curl')
-  const [tokens, setTokens] = useState<readonly NewToken[]>([])
+  const view = useView()
+  const policy = findPolicy(policies, view)
+  const [clientName, setClientName] = useKept<ClientName>(['client'], 'curl')
+  const [tokens, setTokens] = useKept<readonly NewToken[]>(['tokens'], [])
+  const [hasToken, setHasToken] = useState(false)
+  const [chosenLanguage, setLanguage] = useState<Language | null>(null)
+  // Only a data source for Flux has a setting for the policy.
+  const needsFlux = view.language === 'influxql' && policy?.is_default === false && session.is_flux_enabled
+  const language = chosenLanguage ?? (needsFlux ? 'flux' : view.language)
+  const { flux, ...otherLanguages } = LANGUAGES
+  const isPostgres = clientName === 'grafana' && language === 'sql'
   const client = CLIENTS[clientName]
   const scope = `${client.scope}:${policy?.database}`
   const token = tokens.findLast((each) => each.scope === scope)
   const isChecked = session.state === 'logged-in'
   const makesTokens = isChecked && session.is_admin
+  const needsToken = isChecked && !isPostgres
   return (
     <main className="column narrow">
       <h1>Connect a device or a program</h1>
@@ -42,33 +55,53 @@ export function Connect() {
       {policy && (
         <section className="card">
           <h2>2. Set up the client</h2>
-          <Segments label="Client" options={TITLES} value={clientName} onChange={setClientName} />
+          <Segments label="Client" options={TITLES} value={clientName} onChange={(name) => setClientName(() => name)} />
+          {clientName === 'grafana' && (
+            <Segments
+              label="Language"
+              options={session.is_flux_enabled ? LANGUAGES : otherLanguages}
+              value={language}
+              onChange={setLanguage}
+            />
+          )}
+          {isPostgres && (
+            <p className="muted">
+              Start the server with <code>--postgres ADDRESS:5432</code>.{' '}
+              {isChecked && (
+                <>
+                  Grafana logs in there with a password: create the user grafana with <code>hyperbyte user create</code>
+                  , and grant it READ on {policy.database}.
+                </>
+              )}
+            </p>
+          )}
           {!isChecked && <p className="muted">This server checks no logins, so the client needs no token.</p>}
-          {isChecked && !makesTokens && (
+          {needsToken && !makesTokens && (
             <p className="muted">
               Only an admin can create a token. Ask for one with the scope <code>{scope}</code>.
             </p>
           )}
-          {makesTokens && (
+          {needsToken && makesTokens && (
             <TokenForm
-              key={`${clientName} ${scope} ${tokens.length}`}
               scope={scope}
               policy={policy}
               isFirst={!token}
-              onToken={(made) => setTokens([...tokens, made])}
+              onToken={(made) => setTokens((earlier) => [...earlier, made])}
+              onExisting={() => setHasToken(true)}
             />
           )}
-          {token && (
+          {needsToken && token && (
             <Notice kind="success">
               The settings below have the token {token.name}. Copy them now: the server cannot show it again.
             </Notice>
           )}
-          {(token || !makesTokens) && (
+          {(token || hasToken || !makesTokens || isPostgres) && (
             <Settings
               clientName={clientName}
               connection={{
                 url: server.name,
                 policy,
+                language,
                 organization: session.organization,
                 token: isChecked ? (token ?? PLACEHOLDER) : null,
               }}
@@ -81,14 +114,11 @@ export function Connect() {
           key={policy.bucket}
           policy={policy}
           use={client.scope === 'read' ? 'query' : 'write'}
-          user={token?.name ?? null}
+          user={(needsToken && token?.name) || null}
         />
       )}
       {makesTokens && (
-        <TokenList
-          newCount={tokens.length}
-          onRevoke={(name) => setTokens(tokens.filter((each) => each.name !== name))}
-        />
+        <TokenList onRevoke={(name) => setTokens((earlier) => earlier.filter((each) => each.name !== name))} />
       )}
     </main>
   )
@@ -99,20 +129,30 @@ function TokenForm({
   policy,
   isFirst,
   onToken,
+  onExisting,
 }: {
   readonly scope: string
   readonly policy: SessionPolicy
   readonly isFirst: boolean
   onToken(token: NewToken): void
+  onExisting(): void
 }) {
   const { client } = useServer()
-  const { run, isRunning, error } = useAction()
+  const action = useAction()
   const isReader = scope.startsWith('read:')
-  const create = async (name: string) => {
-    const { tokens } = await client.json<CreatedTokens>(TOKENS_PATH, {
-      method: 'POST',
-      body: { names: [name], scopes: [scope] },
-    })
+  const create = async (change: Change, name: string) => {
+    const list = (signal: AbortSignal) => client.json<{ tokens: TokenDocument[] }>(TOKENS_PATH, { signal })
+    if ((await withTimeout(list)).tokens.some((token) => token.name === name))
+      throw new Error('a token of this name exists already')
+    const body = { names: [name], scopes: [scope] }
+    const { tokens } = await change
+      .send((signal) => client.json<CreatedTokens>(TOKENS_PATH, { method: 'POST', body, signal }))
+      .catch((error) => {
+        if (!error.message.startsWith('token already exists')) throw error
+        throw new Error(
+          `the token ${name} was created, but the response with its value was lost. Revoke it below, and create it again`,
+        )
+      })
     onToken({ name, scope, value: tokens[0].value! })
   }
   return (
@@ -120,26 +160,48 @@ function TokenForm({
       className="row"
       onSubmit={(event) => {
         const { name } = readForm(event)
-        run(() => create(name.trim()))
+        const form = event.currentTarget
+        action.run((change) => create(change, name.trim()).then(() => form.reset()))
       }}
     >
       <Input label="Name of its token" name="name" placeholder={`such as ${isReader ? 'grafana' : 'porch-sensor'}`} />
-      <button type="submit" className={isFirst ? 'primary' : undefined} disabled={isRunning}>
+      <ActionButton action={action} type="submit" className={isFirst ? 'primary' : undefined}>
         {isFirst ? 'Create the token' : 'Create another'}
-      </button>
+      </ActionButton>
+      {isFirst && (
+        <button type="button" className="plain" onClick={onExisting}>
+          Use an existing token
+        </button>
+      )}
       <p className="muted wide">
         It can only {isReader ? 'read' : 'add points to'} {policy.database}.
       </p>
-      <Failure error={error} />
+      <Failure error={action.error} />
     </form>
   )
 }
 
-function Settings({ clientName, connection }: { readonly clientName: ClientName; readonly connection: Connection }) {
+function Settings({
+  clientName,
+  connection,
+}: {
+  readonly clientName: ClientName
+  readonly connection: Omit<Connection, 'hasOwnCertificate'>
+}) {
   const client = CLIENTS[clientName]
-  const settings = client.settings(connection)
+  const isSecure = location.protocol === 'https:'
+  // A page cannot see who has signed its certificate.
+  const [hasOwnCertificate, setHasOwnCertificate] = useKept(['certificate'], isSecure)
+  const settings = client.settings({ ...connection, hasOwnCertificate })
   return (
     <>
+      {isSecure && (
+        <label>
+          <input type="checkbox" checked={hasOwnCertificate} onChange={() => setHasOwnCertificate((was) => !was)} /> The
+          certificate is self-signed, or from your own CA. Copy it, or that of the CA, to the client as{' '}
+          <code>server.pem</code>.
+        </label>
+      )}
       <div className="row">
         <p className="spacer">{client.instruction}</p>
         {typeof settings === 'string' && <CopyButton text={settings} />}

@@ -6,28 +6,25 @@ import { useAction } from '../hooks/use-action.js'
 import { useLoad } from '../hooks/use-load.js'
 import { useServer } from '../hooks/use-server.js'
 import { Age } from '../parts/age.js'
-import { ConfirmButton } from '../parts/controls.js'
+import { ActionButton } from '../parts/controls.js'
 import { PagedTable } from '../parts/paged-table.js'
-import { Failure, Loading, Warnings } from '../parts/states.js'
+import { Failure, Loading, Notice, Warnings } from '../parts/states.js'
 
-export function TokenList({ newCount, onRevoke }: { readonly newCount: number; onRevoke(name: string): void }) {
+export function TokenList({ onRevoke }: { onRevoke(name: string): void }) {
   const { client } = useServer()
-  const list = useLoad(newCount, (signal) => client.json<{ tokens: TokenDocument[] }>(TOKENS_PATH, { signal }), {
-    keepsValue: true,
-  })
-  const revoking = useAction()
-  const [consequences, setConsequences] = useState<readonly string[]>([])
-  const revoke = async (name: string) => {
-    setConsequences(describe(await client.json<Revocation>(TOKENS_PATH, { method: 'DELETE', params: { name } })))
+  const list = useLoad(['tokens'], (signal) => client.json<{ tokens: TokenDocument[] }>(TOKENS_PATH, { signal }))
+  const [revoked, setRevoked] = useState<ReadonlyMap<string, readonly string[]>>(new Map())
+  const note = (name: string, consequences: readonly string[]) => {
+    setRevoked((earlier) => new Map(earlier).set(name, consequences))
     onRevoke(name)
-    list.reload()
   }
-  const tokens = list.value?.tokens
+  const tokens = list.lastValue?.tokens
   return (
     <section className="card">
       <h2>Tokens</h2>
-      <Failure error={list.error ?? revoking.error} />
-      <Warnings texts={consequences} />
+      <Failure error={list.error} />
+      {revoked.size > 0 && <Notice kind="success">You have revoked {[...revoked.keys()].join(', ')}.</Notice>}
+      <Warnings texts={[...new Set([...revoked.values()].flat())]} />
       {!tokens && list.isLoading && <Loading />}
       {tokens?.length === 0 && <p className="muted">There are none yet.</p>}
       {tokens && tokens.length > 0 && (
@@ -35,20 +32,53 @@ export function TokenList({ newCount, onRevoke }: { readonly newCount: number; o
           label="Tokens"
           columns={['Name', 'Scopes', 'Created', 'Revoke']}
           rows={tokens}
+          wraps
+          keyOf={({ name }) => name}
           cellsOf={(token) => [
             token.name + (token.is_expired ? ' (expired)' : token.is_inactive ? ' (inactive)' : ''),
             token.scopes.map((scope) => nameBuckets(scope, token)).join(', '),
             <Age key="created" time={token.created} />,
-            <ConfirmButton
-              key={token.name}
-              label="Revoke"
-              question="For good?"
-              onConfirm={() => revoking.run(() => revoke(token.name))}
-            />,
+            <Revoke key="revoke" name={token.name} onDone={note} />,
           ]}
         />
       )}
     </section>
+  )
+}
+
+/** Asks in its own place before it acts. */
+function Revoke({ name, onDone }: { readonly name: string; onDone(name: string, consequences: string[]): void }) {
+  const { client } = useServer()
+  const action = useAction()
+  const [isAsking, setIsAsking] = useState(false)
+  const revoke = () =>
+    action.run(async (change) => {
+      const consequences = await change
+        .send((signal) => client.json<Revocation>(TOKENS_PATH, { method: 'DELETE', params: { name }, signal }))
+        .then(describe, (error) => {
+          // An earlier attempt may have revoked it.
+          if (error.message !== 'token not found') throw error
+          return []
+        })
+      onDone(name, consequences)
+    })
+  return (
+    <div className="row">
+      {isAsking && 'For good?'}
+      <ActionButton
+        action={action}
+        className={isAsking ? 'danger' : ''}
+        onClick={isAsking ? revoke : () => setIsAsking(true)}
+      >
+        Revoke
+      </ActionButton>
+      {isAsking && (
+        <ActionButton action={{ isRunning: false }} disabled={action.isRunning} onClick={() => setIsAsking(false)}>
+          Cancel
+        </ActionButton>
+      )}
+      <Failure error={action.error} />
+    </div>
   )
 }
 

@@ -3,7 +3,7 @@
  * security policy needs no exception for inline styles.
  */
 
-import { acceptCompletion, autocompletion } from '@codemirror/autocomplete'
+import { acceptCompletion, autocompletion, completionKeymap } from '@codemirror/autocomplete'
 import { defaultKeymap, history, historyKeymap } from '@codemirror/commands'
 import { Annotation, Compartment } from '@codemirror/state'
 import { Decoration, EditorView, keymap, placeholder } from '@codemirror/view'
@@ -64,6 +64,7 @@ export default function Editor({
     const root = host.current!.shadowRoot ?? host.current!.attachShadow({ mode: 'open' })
     const completion = autocompletion({
       icons: false,
+      defaultKeymap: false,
       override: [
         async ({ state, pos, explicit }) => {
           const [before, after] = [state.sliceDoc(0, pos), state.sliceDoc(pos)]
@@ -86,6 +87,8 @@ export default function Editor({
         keymap.of([
           { key: 'Mod-Enter', run: () => run() },
           { key: 'Tab', run: acceptCompletion },
+          // Enter always begins a line.
+          ...completionKeymap.filter(({ key }) => key !== 'Enter'),
           ...defaultKeymap,
           ...historyKeymap,
         ]),

@@ -5,12 +5,13 @@ import type { AnswerValue } from '../../../client/query-answer.js'
 import { countedWithCommas } from '../../../client/text/format-counted.js'
 import { formatDuration } from '../../../engine/client.js'
 import type { Box } from '../../model/box-repair.js'
-import { type Choice, SERIES_COUNT_MAX } from '../../model/choice.js'
+import { type Choice, hasIntervals, SERIES_COUNT_MAX } from '../../model/choice.js'
 import { gridOf } from '../../model/grid.js'
 import type { Answer } from '../../model/load-answer.js'
 import { type Bounds, boundsAround, formatMoment, toNs } from '../../model/time-span.js'
 import { isTime, joinStates, type Traces, tracesOf } from '../../model/traces.js'
 import { Chart } from '../chart/chart.js'
+import { useServer } from '../hooks/use-server.js'
 import { show, useView } from '../hooks/use-view.js'
 import { PagedTable } from '../parts/paged-table.js'
 import { Notice, sentenceOf, Warnings } from '../parts/states.js'
@@ -24,7 +25,10 @@ interface AnswerViewProps {
 
 export function AnswerView({ answer, ...marking }: AnswerViewProps) {
   const { shape, isUtc } = useView()
+  const { client } = useServer()
   const { choice, rowCount, isCut, warnings } = answer
+  // biome-ignore lint/correctness/useExhaustiveDependencies: a state is known up to the time of its answer.
+  const nowMs = useMemo(() => client.nowMs(), [answer])
   const all = useMemo(
     () => (shape === 'chart' ? joinStates(tracesOf({ series: answer.earlier }), tracesOf(answer)) : null),
     [answer, shape],
@@ -54,14 +58,13 @@ export function AnswerView({ answer, ...marking }: AnswerViewProps) {
         <Chart
           traces={drawn}
           bounds={boundsOf(drawn, choice)}
+          nowMs={nowMs}
           isUtc={isUtc}
           onChoose={choice && (({ tags }) => show({ tags }))}
           {...marking}
         />
       )}
-      {rowCount > 0 && choice && choice.fn !== 'points' && warnings.length === 0 && (
-        <p className="muted small">{describeIntervals(choice)}</p>
-      )}
+      {rowCount > 0 && choice && <p className="muted small">{describeChoice(choice, isUtc)}</p>}
     </div>
   )
 }
@@ -93,7 +96,7 @@ function Rows({ answer }: { readonly answer: Answer }) {
   return <PagedTable label="Rows" columns={columns} rows={rows} cellsOf={(row) => row.map(print)} />
 }
 
-/** A rollup has longer intervals than the choice, so its first one can begin before the range. */
+/** An interval is drawn at its start, and the first one can start before the range. */
 function boundsOf({ kind, traces }: Traces, choice: Choice | null): Bounds {
   if (choice && kind === 'states') return choice
   const ends = traces.flatMap(({ timesMs }) => (timesMs.length === 0 ? [] : [timesMs[0], timesMs.at(-1)!]))
@@ -101,18 +104,22 @@ function boundsOf({ kind, traces }: Traces, choice: Choice | null): Bounds {
   return boundsAround(Math.min(...ends), Math.max(...ends))
 }
 
-function describeIntervals({ fn, intervalMs, isCombined }: Choice): string {
-  const name = {
-    extremes: 'minimum and maximum',
-    mean: 'mean',
-    min: 'minimum',
-    max: 'maximum',
-    sum: 'sum',
-    count: 'count',
-    points: '',
-  }[fn]
-  const series = isCombined
+const SUBJECTS = {
+  extremes: 'The minimum and maximum',
+  mean: 'The mean',
+  min: 'The minimum',
+  max: 'The maximum',
+  sum: 'The sum',
+  count: 'The count',
+  points: 'The points',
+  changes: 'Each change of state and the last point',
+} satisfies Record<Choice['fn'], string>
+
+function describeChoice(choice: Choice, isUtc: boolean): string {
+  const [from, to] = [choice.startMs, choice.endMs].map((ms) => formatMoment(new Date(ms).toISOString(), isUtc))
+  const interval = hasIntervals(choice) ? ` of each ${formatDuration(toNs(choice.intervalMs))}` : ''
+  const series = choice.isCombined
     ? `, over all series together. Choose up to ${SERIES_COUNT_MAX} by their tags to see each`
     : ''
-  return `The ${name} of each ${formatDuration(toNs(intervalMs))}${series}.`
+  return `${SUBJECTS[choice.fn]}${interval}, from ${from} to ${to}${series}.`
 }

@@ -4,44 +4,60 @@ import { useState } from 'react'
 import type { SessionPolicy } from '../../../client/documents/session-document.js'
 import { countedWithCommas } from '../../../client/text/format-counted.js'
 import { formatTime } from '../../../engine/client.js'
-import { type Box, type Correction, type Preview, previewBox, repairBox } from '../../model/box-repair.js'
+import { type Box, type Correction, type Outcome, type Preview, previewBox, repairBox } from '../../model/box-repair.js'
 import type { Choice } from '../../model/choice.js'
-import { formatMoment, parseClock, printClock } from '../../model/time-span.js'
+import { describeUndo } from '../../model/repairs.js'
+import { formatMoment, parseInput, printInput } from '../../model/time-span.js'
 import { describeTags } from '../../model/traces.js'
-import { useAction } from '../hooks/use-action.js'
-import { useLoad } from '../hooks/use-load.js'
+import { type Action, useAction } from '../hooks/use-action.js'
+import { reloadAll, useLoad } from '../hooks/use-load.js'
 import { useServer } from '../hooks/use-server.js'
 import { useView } from '../hooks/use-view.js'
-import { Input, readForm, reveal, Segments } from '../parts/controls.js'
+import { ActionButton, Input, readForm, reveal, Segments } from '../parts/controls.js'
 import { PagedTable } from '../parts/paged-table.js'
 import { Failure, Loading, Notice, Warnings } from '../parts/states.js'
-import { UndoButton } from './repairs-panel.js'
+import { UndoButton, useRepairs } from './repairs-panel.js'
 
 interface CorrectProps {
   readonly policy: SessionPolicy
   readonly choice: Choice
+  /** Changes with the series and the range. */
+  readonly selection: string
   readonly box: Box | null
   onBox(box: Box | null): void
-  onRepair(): void
 }
 
-interface Done {
-  readonly id: number
-  readonly pointCount: number
-  readonly previewCount: number
+/** How the last confirmation has ended. */
+type Ending = Outcome & { readonly shown: Preview }
+
+interface BoxedProps extends CorrectProps {
+  readonly box: Box
+  readonly repairing: Action
+  onConfirm(shown: Preview): void
 }
 
 const OPEN_LINE_COUNT_MAX = 12
 const ACTIONS = { delete: 'Delete', set: 'Set', scale: 'Scale' } as const
 
 export function Correct(props: CorrectProps) {
-  const { session } = useServer()
-  const { policy, choice, box, onBox, onRepair } = props
-  const [last, setLast] = useState<Done | 'undone' | null>(null)
-  const note = (outcome: Done | 'undone') => {
-    setLast(outcome)
-    onBox(null)
-    onRepair()
+  const { client, session } = useServer()
+  const { policy, choice, selection, box, onBox } = props
+  const repairing = useAction()
+  const [ending, setEnding] = useState<Ending | null>(null)
+  const confirm = (shown: Preview) =>
+    repairing.run(async (change) => {
+      setEnding(null)
+      const outcome = await repairBox(client, shown, change)
+      setEnding({ ...outcome, shown })
+      if (outcome.kind === 'repaired') onBox(null)
+      else reloadAll()
+    })
+  // Messages go with their box and their view. An unknown outcome stays until it is known.
+  const [last, setLast] = useState({ box, selection })
+  if (box !== last.box || selection !== last.selection) {
+    setLast({ box, selection })
+    if (box !== null || selection !== last.selection) setEnding(null)
+    if (repairing.repeat === null) repairing.reset()
   }
   if (session.is_on_clickhouse)
     return (
@@ -54,50 +70,87 @@ export function Correct(props: CorrectProps) {
     return (
       <Notice kind="info">This is a rollup. Correct the raw points in their own bucket, and the rollup follows.</Notice>
     )
-  if (box) return <Boxed {...props} box={box} onDone={note} />
   return (
     <div className="correct">
-      {last === 'undone' && <Notice kind="success">The repair is undone.</Notice>}
-      {last !== null && last !== 'undone' && (
-        <Notice kind={last.pointCount === last.previewCount ? 'success' : 'warning'}>
-          <span>
-            Repair {last.id} has changed {countedWithCommas(last.pointCount, 'point')}.{' '}
-            {last.pointCount !== last.previewCount &&
-              `The preview had ${last.previewCount}, so a client has written there meanwhile. `}
-            {session.is_admin ? 'You' : 'An admin'} can undo it for seven days.
-          </span>
-          <UndoButton policy={policy} id={last.id} onDone={() => note('undone')} />
+      {ending?.kind === 'repaired' && <Repaired policy={policy} result={ending} />}
+      {ending?.kind === 'changed' && ending.shown.box === box && (
+        <Notice kind="warning">
+          The points have changed since the preview, so nothing was done. Check the new preview.
         </Notice>
       )}
-      <p>
-        <b>Drag a box around the wrong points in the chart.</b> Nothing changes before you confirm.
-      </p>
-      <BoxForm choice={choice} onBox={onBox} />
+      {repairing.repeat ? (
+        <Notice kind="warning">
+          <span>The server has not responded, so the repair may or may not have run. It never runs twice.</span>
+          <ActionButton action={repairing} className="danger" onClick={repairing.repeat}>
+            Confirm again
+          </ActionButton>
+        </Notice>
+      ) : (
+        <Failure error={repairing.error} />
+      )}
+      {repairing.isRunning && <Loading>Repairing…</Loading>}
+      {box ? (
+        <Boxed {...props} box={box} repairing={repairing} onConfirm={confirm} />
+      ) : (
+        <>
+          <p>
+            <b>Drag a box around the wrong points in the chart.</b> Nothing changes before you confirm.
+          </p>
+          <BoxForm choice={choice} onBox={onBox} />
+        </>
+      )}
     </div>
   )
 }
 
-function Boxed({ policy, choice, box, onBox, onDone }: CorrectProps & { readonly box: Box; onDone(done: Done): void }) {
-  const { client, session } = useServer()
+/** It follows the server's list, so it also knows of an undo from elsewhere. */
+function Repaired({
+  policy,
+  result: { id, pointCount, shown },
+}: {
+  readonly policy: SessionPolicy
+  readonly result: Extract<Ending, { kind: 'repaired' }>
+}) {
+  const { session } = useServer()
+  const previewCount = shown.changeCount
+  const repair = useRepairs(policy).lastValue?.find((each) => each.id === id)
+  if (repair?.undo)
+    return (
+      <Notice kind={repair.undo.conflictCount === 0 ? 'success' : 'warning'}>
+        Repair {id} is undone. {describeUndo(repair.undo)}
+      </Notice>
+    )
+  return (
+    <Notice kind={pointCount === previewCount ? 'success' : 'warning'}>
+      <span>
+        Repair {id} has changed {countedWithCommas(pointCount, 'point')}.{' '}
+        {pointCount !== previewCount && `The preview had ${previewCount}, so a client has written there meanwhile. `}
+        {session.is_admin ? 'You' : 'An admin'} can undo it for seven days.
+      </span>
+      {repair && <UndoButton policy={policy} repair={repair} />}
+    </Notice>
+  )
+}
+
+function Boxed({ choice, box, onBox, repairing, onConfirm }: BoxedProps) {
+  const { client } = useServer()
   const [correction, setCorrection] = useState<Correction>({ action: 'delete', operand: '' })
-  const [hasChanged, setHasChanged] = useState(false)
   const { action, operand } = correction
   const isComplete = action === 'delete' || operand.trim() !== ''
-  const preview = useLoad(isComplete ? [box, correction] : null, (signal) =>
-    previewBox(client, choice, box, correction, signal),
+  const { policy, measurement, field, tags } = choice
+  const selection = { policy, measurement, field, tags }
+  // A preview that changed by itself could be confirmed unseen.
+  const preview = useLoad(
+    isComplete ? ['preview', selection, box, correction] : null,
+    (signal) => previewBox(client, selection, box, correction, signal),
+    { refreshMs: 0, isSlow: true },
   )
   const shown = preview.isLoading ? undefined : preview.value
-  const repairing = useAction()
-  const repair = async () => {
-    const outcome = await repairBox(client, choice, box, correction, shown!)
-    if (outcome.kind === 'repaired') return onDone({ ...outcome, previewCount: shown!.changeCount })
-    setHasChanged(true)
-    preview.reload()
-  }
-  const hasRollup = session.policies.some(({ database, is_rollup }) => is_rollup && database === policy.database)
+  // Its points may be repaired already.
+  if (repairing.repeat) return null
   return (
-    <div className="correct">
-      <div className="row inline" ref={reveal}>
+    <>
+      <fieldset className="row inline" ref={reveal} disabled={repairing.isRunning}>
         <Segments
           label="Correction"
           options={ACTIONS}
@@ -108,7 +161,7 @@ function Boxed({ policy, choice, box, onBox, onDone }: CorrectProps & { readonly
           <Input
             key={action}
             label={action === 'set' ? 'New value' : 'Factor'}
-            inputMode="decimal"
+            placeholder={action === 'set' ? '21.5' : '0.9 or / 1000'}
             size={12}
             value={operand}
             onChange={({ target }) => setCorrection({ action, operand: target.value })}
@@ -118,33 +171,23 @@ function Boxed({ policy, choice, box, onBox, onDone }: CorrectProps & { readonly
         <button type="button" onClick={() => onBox(null)}>
           Cancel
         </button>
-        <button
-          type="button"
+        <ActionButton
+          action={repairing}
           className="danger"
-          disabled={!shown?.changeCount || repairing.isRunning}
-          onClick={() => repairing.run(repair)}
+          disabled={!shown?.changeCount}
+          onClick={() => onConfirm(shown!)}
         >
           {ACTIONS[action]} {shown ? countedWithCommas(shown.changeCount, 'point') : 'points'}
-        </button>
-      </div>
-      {hasChanged && (
-        <Notice kind="warning">
-          The points have changed since the preview, so nothing was done. Check the new preview.
-        </Notice>
-      )}
-      <Failure error={preview.error ?? repairing.error} />
-      {(preview.isLoading || repairing.isRunning) && (
-        <Loading>{repairing.isRunning ? 'Repairing…' : 'Looking for the points…'}</Loading>
-      )}
+        </ActionButton>
+      </fieldset>
+      <Failure error={preview.error} />
+      {preview.isLoading && <Loading>Looking for the points…</Loading>}
       <Warnings texts={shown?.warnings ?? []} />
       {shown?.points.length === 0 && (
-        <Notice kind="info">
-          The box has no points. Draw it around the tip of a spike.
-          {hasRollup && ' Where the raw points have expired, the chart shows a rollup. To correct that, type a REPAIR.'}
-        </Notice>
+        <Notice kind="info">The box has no points. Draw it around the tip of a spike.</Notice>
       )}
-      {shown && shown.points.length > 0 && <Points preview={shown} field={choice.field.name} />}
-    </div>
+      {shown && shown.points.length > 0 && <Points preview={shown} field={field.name} />}
+    </>
   )
 }
 
@@ -174,14 +217,19 @@ function Points({ preview, field }: { readonly preview: Preview; readonly field:
 function BoxForm({ choice, onBox }: Pick<CorrectProps, 'choice' | 'onBox'>) {
   const { isUtc } = useView()
   const apply = ({ from, to, low, high }: Readonly<Record<string, string>>) =>
-    onBox({ startMs: parseClock(from, isUtc), endMs: parseClock(to, isUtc), low: Number(low), high: Number(high) })
+    onBox({
+      startMs: parseInput(from, choice.startMs, isUtc),
+      endMs: parseInput(to, choice.endMs, isUtc),
+      low: Number(low),
+      high: Number(high),
+    })
   const time = { type: 'datetime-local', step: 1, min: '1679-01-01T00:00', max: '2260-01-01T00:00' }
   return (
     <details>
       <summary>Type the box instead</summary>
       <form className="row" onSubmit={(event) => apply(readForm(event))}>
-        <Input label="From" name="from" {...time} defaultValue={printClock(choice.startMs, isUtc).slice(0, 19)} />
-        <Input label="Before" name="to" {...time} defaultValue={printClock(choice.endMs, isUtc).slice(0, 19)} />
+        <Input label="From" name="from" {...time} defaultValue={printInput(choice.startMs, isUtc)} />
+        <Input label="Before" name="to" {...time} defaultValue={printInput(choice.endMs, isUtc)} />
         <Input label="Lowest value" name="low" type="number" step="any" />
         <Input label="Highest value" name="high" type="number" step="any" />
         <button type="submit">Preview</button>

@@ -5,7 +5,7 @@ import type { SessionPolicy } from '../../../client/documents/session-document.j
 import { countedWithCommas } from '../../../client/text/format-counted.js'
 import { useMeasurements } from '../hooks/use-measurements.js'
 import { useServer } from '../hooks/use-server.js'
-import { addressOf, showInstead, useView } from '../hooks/use-view.js'
+import { addressOf, show, showInstead, useView } from '../hooks/use-view.js'
 import { Age } from '../parts/age.js'
 import { reveal } from '../parts/controls.js'
 import { findPolicy, NO_CHOICE, PolicySelect, titleOf } from '../parts/policy-select.js'
@@ -13,7 +13,6 @@ import { Failure, Loading, Notice } from '../parts/states.js'
 import { Measurement } from './measurement.js'
 import { Workbench } from './workbench.js'
 
-const LIST_EVERY_MS = 10_000
 const LISTED_COUNT_MAX = 100
 
 export function Explore() {
@@ -44,13 +43,20 @@ export function Explore() {
 function Bucket({ policies, policy }: { readonly policies: readonly SessionPolicy[]; readonly policy: SessionPolicy }) {
   const view = useView()
   const [search, setSearch] = useState('')
-  const { value: list, error, reload } = useMeasurements(policy, search, LIST_EVERY_MS)
+  const { value: list, error, isLoading, reload } = useMeasurements(policy, search)
   const place = { database: policy.database, policy: policy.name }
   const listed = list?.measurements.slice(0, LISTED_COUNT_MAX) ?? []
   const first = view.measurement === '' && search === '' ? listed[0]?.name : undefined
   useEffect(() => {
     if (first !== undefined) showInstead({ database: policy.database, policy: policy.name, measurement: first })
   }, [first, policy.database, policy.name])
+  // Enter opens the first match, as soon as the list has caught up with the search.
+  const [isOpening, setIsOpening] = useState(false)
+  useEffect(() => {
+    if (!isOpening || isLoading) return
+    setIsOpening(false)
+    if (listed.length > 0) show({ ...NO_CHOICE, ...place, measurement: listed[0].name })
+  })
   return (
     <div className="explore">
       <nav className="side" aria-label="Measurements">
@@ -61,6 +67,7 @@ function Bucket({ policies, policy }: { readonly policies: readonly SessionPolic
           placeholder="Find a measurement"
           value={search}
           onChange={({ target }) => setSearch(target.value)}
+          onKeyDown={({ key }) => key === 'Enter' && setIsOpening(true)}
         />
         <Failure error={error} onRetry={reload} />
         {!list && !error && <Loading />}

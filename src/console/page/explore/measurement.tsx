@@ -15,7 +15,6 @@ import { Failure, Loading } from '../parts/states.js'
 import { TagMenu } from './tag-menu.js'
 import { Workbench } from './workbench.js'
 
-const FACTS_EVERY_MS = 10_000
 /** More fields get a list that opens. */
 const SEGMENT_COUNT_MAX = 8
 
@@ -24,11 +23,11 @@ export function Measurement({ policy, measurement }: { readonly policy: SessionP
   const view = useView()
   const table = { policy, measurement }
   const params = { db: policy.database, rp: policy.name, measurement }
-  const columns = useLoad(params, async (signal) =>
+  const columns = useLoad(['columns', params], async (signal) =>
     readColumnList(await client.json('/api/v1/columns', { params, signal })),
   )
-  const { fields = [], tags = [] } = columns.value ?? {}
-  const field = findField(fields, view.field)
+  const { fields = [], tags = [] } = columns.lastValue ?? {}
+  const field = findField(fields, view.field, policy)
   const fieldNames = fields.map(({ name }) => name)
   const tagKeys = tags.map(({ name }) => name)
   const FieldChooser = fields.length > SEGMENT_COUNT_MAX ? Select : Segments
@@ -39,7 +38,7 @@ export function Measurement({ policy, measurement }: { readonly policy: SessionP
         <Facts table={table} />
       </div>
       <Failure error={columns.error} onRetry={columns.reload} />
-      {columns.isLoading && <Loading />}
+      {columns.isLoading && !columns.lastValue && <Loading />}
       {fields.length > 0 && (
         <div className="row">
           <span className="caption">Field</span>
@@ -60,23 +59,22 @@ export function Measurement({ policy, measurement }: { readonly policy: SessionP
           )}
         </div>
       )}
-      {columns.value && <Workbench policy={policy} subject={{ ...table, field, fieldNames, tagKeys }} />}
+      {columns.lastValue && <Workbench policy={policy} subject={{ ...table, field, fieldNames, tagKeys }} />}
     </>
   )
 }
 
 /** A field of the address that does not exist stays chosen, so that the empty answer names it. */
-function findField(fields: readonly Field[], name: string): Field {
+function findField(fields: readonly Field[], name: string, policy: SessionPolicy): Field {
   const numeric = fields.filter(isNumeric)
-  const first = numeric.find((field) => field.name === 'value') ?? numeric[0] ?? fields[0]
+  const isUsual = (field: Field) => (policy.is_rollup ? field.name.startsWith('last_') : field.name === 'value')
+  const first = numeric.find(isUsual) ?? numeric[0] ?? fields[0]
   const found = name === '' ? first : fields.find((field) => field.name === name)
   return found ?? { name: name || 'value', types: ['float'] }
 }
 
 function Facts({ table: { policy, measurement } }: { readonly table: Table }) {
-  const facts = useMeasurements(policy, measurement, FACTS_EVERY_MS).value?.measurements.find(
-    ({ name }) => name === measurement,
-  )
+  const facts = useMeasurements(policy, measurement).value?.measurements.find(({ name }) => name === measurement)
   if (!facts) return null
   const sizes = [
     facts.seriesCount > 0 && countedWithCommas(facts.seriesCount, 'series', 'series'),

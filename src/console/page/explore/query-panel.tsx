@@ -5,11 +5,12 @@ import { ClientError } from '../../../client/client-error.js'
 import type { SessionPolicy } from '../../../client/documents/session-document.js'
 import { forGrafana } from '../../model/for-grafana.js'
 import { printQuery } from '../../model/print-query.js'
-import { findErrorPlace, mayRemoveData } from '../../model/typed-text.js'
+import { findErrorPlace } from '../../model/typed-text.js'
 import { LANGUAGES } from '../../model/view.js'
+import { useKept } from '../hooks/use-kept.js'
 import { useServer } from '../hooks/use-server.js'
 import { show, useView } from '../hooks/use-view.js'
-import { CopyButton, Segments } from '../parts/controls.js'
+import { ActionButton, CopyButton, Segments } from '../parts/controls.js'
 import { Notice } from '../parts/states.js'
 import type { Answering, Subject } from './use-answer.js'
 
@@ -24,25 +25,23 @@ interface QueryPanelProps {
 
 export function QueryPanel({ policy, subject, answering }: QueryPanelProps) {
   const { session } = useServer()
-  const { language, tags, fn, span, shape, isStoredOnly } = useView()
+  const { language, text: linked, isStoredOnly } = useView()
   const { choice, typed, error } = answering
-  // An edit lasts until the user chooses or runs something else. A refresh, which only moves the times, leaves it alone.
-  const origin = JSON.stringify([language, typed || [subject?.field.name, tags, fn, span, shape]])
-  const [edit, setEdit] = useState<{ readonly origin: string; readonly text: string } | null>(null)
-  const [asked, setAsked] = useState('')
+  // An edit stays with the text that it began from, until it enters the address or the user discards it.
+  const [edit, setEdit] = useKept<string | null>(['edit', policy.bucket, subject?.measurement, language, linked], null)
   const [isEditorDue, setIsEditorDue] = useState(false)
   useEffect(() => {
     if (!answering.isLoading) setIsEditorDue(true)
   }, [answering.isLoading])
-  const isEdited = edit?.origin === origin
-  const text = isEdited ? edit.text : typed || (choice ? printQuery(choice, language) : '')
+  const isEdited = edit !== null
+  const text = edit ?? (typed || (choice ? printQuery(choice, language) : ''))
   const run = (isConfirmed: boolean) => {
-    const mustAsk = !isConfirmed && mayRemoveData(text, language)
-    setAsked(mustAsk ? text : '')
-    if (!mustAsk && text.trim() !== '') answering.run(text)
+    if (text.trim() !== '') answering.run(text, isConfirmed, () => discardIf(text))
   }
+  // The user may have typed on while the server has checked the text.
+  const discardIf = (ran: string) => setEdit((present) => (present === ran ? null : present))
   const reset = () => {
-    setEdit(null)
+    setEdit(() => null)
     answering.showChoice()
   }
   const { flux, ...others } = LANGUAGES
@@ -66,23 +65,23 @@ export function QueryPanel({ policy, subject, answering }: QueryPanelProps) {
             Raw points only
           </button>
         )}
-        <span className="spacer" />
+        <span className="muted spacer">{isEdited && edit !== typed && 'Edited, and not run'}</span>
         {(isEdited || typed !== '') && subject && (
           <button type="button" className="plain" onClick={reset}>
             Back to the choice
           </button>
         )}
         <CopyButton text={forGrafana(text, language)}>Copy for Grafana</CopyButton>
-        <button type="button" className="primary" title="Ctrl+Enter" onClick={() => run(false)}>
+        <ActionButton action={answering} className="primary" title="Ctrl+Enter" onClick={() => run(false)}>
           Run
-        </button>
+        </ActionButton>
       </div>
-      {asked !== '' && asked === text && (
+      {answering.isAsking && typed === text && (
         <Notice kind="warning">
           <span>This statement may remove or change data in {policy.database}.</span>
-          <button type="button" className="danger" onClick={() => run(true)}>
+          <ActionButton action={answering} className="danger" onClick={() => run(true)}>
             Run it
-          </button>
+          </ActionButton>
         </Notice>
       )}
       <Suspense fallback={<pre>{text}</pre>}>
@@ -94,7 +93,7 @@ export function QueryPanel({ policy, subject, answering }: QueryPanelProps) {
             policy={policy}
             measurement={subject?.measurement ?? null}
             errorPlace={errorPlace}
-            onChange={(text) => setEdit({ origin, text })}
+            onChange={(text) => setEdit(() => text)}
             onRun={() => run(false)}
           />
         ) : (

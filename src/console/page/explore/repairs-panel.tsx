@@ -1,84 +1,85 @@
 /** The repairs of the last seven days in this database, newest first. An admin can undo each. */
 
 import type { SessionPolicy } from '../../../client/documents/session-document.js'
-import { rowsOf, runStatement } from '../../../client/run-statement.js'
+import { countedWithCommas } from '../../../client/text/format-counted.js'
+import { shorten } from '../../../engine/client.js'
+import { describeUndo, type ListedRepair, listRepairs, sendRepair } from '../../model/repairs.js'
 import { useAction } from '../hooks/use-action.js'
 import { useLoad } from '../hooks/use-load.js'
 import { useServer } from '../hooks/use-server.js'
+import { Age } from '../parts/age.js'
+import { ActionButton } from '../parts/controls.js'
 import { PagedTable } from '../parts/paged-table.js'
 import { Failure, Loading } from '../parts/states.js'
 
-const LIST_EVERY_MS = 5000
+const SUMMARY_CHARACTERS_MAX = 70
 
-export function RepairsPanel({
-  policy,
-  repairCount,
-  onRepair,
-}: {
-  readonly policy: SessionPolicy
-  readonly repairCount: number
-  onRepair(): void
-}) {
+export function useRepairs({ database }: SessionPolicy) {
   const { client } = useServer()
-  const { database } = policy
-  const {
-    value: all,
-    error,
-    reload,
-  } = useLoad(repairCount, async (signal) => rowsOf(await runStatement(client, 'SHOW REPAIRS', { database, signal })), {
-    refreshMs: LIST_EVERY_MS,
-    keepsValue: true,
-  })
-  if (!all) return error ? <Failure error={error} onRetry={reload} /> : <Loading />
-  const repairs = all.filter((repair) => repair['database'] === database).reverse()
-  if (repairs.length === 0)
-    return (
-      <p className="muted">
-        There are no repairs of the last seven days. To make one, choose Correct points above the chart.
-      </p>
-    )
-  const undone = new Set(repairs.flatMap(({ statement }) => /^UNDO REPAIR (\d+)$/.exec(String(statement))?.[1] ?? []))
+  return useLoad(['repairs', database], (signal) => listRepairs(client, database, signal))
+}
+
+export function RepairsPanel({ policy }: { readonly policy: SessionPolicy }) {
+  const { lastValue: repairs, error, reload } = useRepairs(policy)
   return (
-    <PagedTable
-      label="Repairs"
-      columns={['ID', 'Statement', 'Points', 'State', 'Undo']}
-      rows={repairs}
-      cellsOf={({ id, statement, points, state, last_error }) => [
-        String(id),
-        <code key="statement">{String(statement)}</code>,
-        Number(points).toLocaleString('en'),
-        [undone.has(String(id)) ? 'undone' : state, last_error].filter(Boolean).join(': '),
-        state === 'done' && !undone.has(String(id)) && !String(statement).startsWith('UNDO') && (
-          <UndoButton key={String(id)} policy={policy} id={Number(id)} onDone={onRepair} />
-        ),
-      ]}
-    />
+    <>
+      <Failure error={error} onRetry={reload} />
+      {!repairs && !error && <Loading />}
+      {repairs?.length === 0 && (
+        <p className="muted">
+          There are no repairs of the last seven days. To make one, choose Correct points above the chart.
+        </p>
+      )}
+      {repairs && repairs.length > 0 && (
+        <PagedTable
+          label="Repairs"
+          columns={['Repair', 'State']}
+          rows={repairs}
+          wraps
+          keyOf={({ id }) => id}
+          cellsOf={(repair) => [
+            <Statement key="statement" repair={repair} />,
+            <div key="state" className="row">
+              {describeState(repair)} <UndoButton policy={policy} repair={repair} />
+            </div>,
+          ]}
+        />
+      )}
+    </>
   )
 }
 
-/** Only an admin gets one. */
-export function UndoButton({
-  policy: { database },
-  id,
-  onDone,
-}: {
-  readonly policy: SessionPolicy
-  readonly id: number
-  onDone(): void
-}) {
+function Statement({ repair: { id, statement, started, user } }: { readonly repair: ListedRepair }) {
+  return (
+    <details>
+      <summary>
+        Repair {id}, <Age time={started} />
+        {user && `, by ${user}`}
+        <code>{shorten(statement, SUMMARY_CHARACTERS_MAX)}</code>
+      </summary>
+      <pre>{statement}</pre>
+    </details>
+  )
+}
+
+function describeState({ isRunning, undo, pointCount, error }: ListedRepair): string {
+  if (undo) return `It is undone. ${describeUndo(undo)}`
+  const state = isRunning ? 'Running' : error ? 'Stopped' : 'Done'
+  return `${state}: ${countedWithCommas(pointCount, 'point')}${error && `; ${error}`}`
+}
+
+/** Only an admin gets one, and only while the repair is in force. */
+export function UndoButton({ policy, repair }: { readonly policy: SessionPolicy; readonly repair: ListedRepair }) {
   const { client, session } = useServer()
-  const { run, isRunning, error } = useAction()
-  if (!session.is_admin) return null
+  const action = useAction()
+  if (!session.is_admin || repair.isRunning || repair.isUndo || repair.undo) return null
+  const undo = () => action.run((change) => sendRepair(client, policy.database, `UNDO REPAIR ${repair.id}`, change))
   return (
     <>
-      <button
-        type="button"
-        disabled={isRunning}
-        onClick={() => run(() => runStatement(client, `UNDO REPAIR ${id}`, { database }).then(onDone))}
-      >
+      <ActionButton action={action} onClick={action.repeat ?? undo}>
         Undo
-      </button>
-      <Failure error={error} />
+      </ActionButton>
+      <Failure error={action.error} />
     </>
   )
 }

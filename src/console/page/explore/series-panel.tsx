@@ -7,14 +7,14 @@ import { formatTime } from '../../../engine/client.js'
 import { describeTags } from '../../model/traces.js'
 import { useLoad } from '../hooks/use-load.js'
 import { useServer } from '../hooks/use-server.js'
-import { addressOf, useView } from '../hooks/use-view.js'
+import { addressOf } from '../hooks/use-view.js'
 import { Age } from '../parts/age.js'
 import { Segments } from '../parts/controls.js'
 import { PagedTable } from '../parts/paged-table.js'
 import { Failure, Loading, Notice } from '../parts/states.js'
 import type { Subject } from './use-answer.js'
 
-const LIVE_EVERY_MS = 10_000
+const LIST_EVERY_MS = 10_000
 const ORDERS = { silent: 'Longest silence', newest: 'Newest', name: 'Name' } as const
 
 export function SeriesPanel({ subject: { policy, measurement, tagKeys } }: { readonly subject: Subject }) {
@@ -25,8 +25,9 @@ export function SeriesPanel({ subject: { policy, measurement, tagKeys } }: { rea
     value: found,
     error,
     reload,
-  } = useLoad(call, (signal) => listNewest(client, { ...call, signal }), {
-    refreshMs: useView().isLive ? LIVE_EVERY_MS : 0,
+  } = useLoad(['series', call], (signal) => listNewest(client, { ...call, signal }), {
+    refreshMs: LIST_EVERY_MS,
+    isSlow: true,
   })
   const rows = useMemo(() => {
     const named = (found ?? []).map((series) => ({ ...series, name: describeTags(Object.entries(series.tags)) }))
@@ -49,6 +50,7 @@ export function SeriesPanel({ subject: { policy, measurement, tagKeys } }: { rea
         label="Series"
         columns={['Series', 'Newest point']}
         rows={rows}
+        wraps
         cellsOf={({ name, tags, newestNs }) => [
           <a
             key="name"

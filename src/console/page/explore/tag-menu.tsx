@@ -37,7 +37,11 @@ function Values({ table, tagKey, chosen }: TagMenuProps & { readonly chosen: rea
   const { client } = useServer()
   const { tags } = useView()
   const [search, setSearch] = useState('')
-  const { value: found, error } = useLoad(search, (signal) => findTagValues(client, table, tagKey, search, signal), {
+  const {
+    value: found,
+    error,
+    isLoading,
+  } = useLoad(['tag values', table, tagKey, search], (signal) => findTagValues(client, table, tagKey, search, signal), {
     keepsValue: true,
   })
   const toggle = (value: string) => {
@@ -52,6 +56,7 @@ function Values({ table, tagKey, chosen }: TagMenuProps & { readonly chosen: rea
         placeholder="Find a value"
         value={search}
         onChange={({ target }) => setSearch(target.value)}
+        onKeyDown={({ key }) => key === 'Enter' && !isLoading && found?.length && toggle(found[0])}
       />
       <Failure error={error} />
       {!found && !error && <Loading />}

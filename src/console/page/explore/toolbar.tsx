@@ -4,7 +4,15 @@ import { useState } from 'react'
 import { type Choice, isNumeric } from '../../model/choice.js'
 import { gridOf, printCsv } from '../../model/grid.js'
 import type { Answer } from '../../model/load-answer.js'
-import { type Bounds, boundsAround, parseClock, printClock, RECENT_SPANS, zoomOut } from '../../model/time-span.js'
+import {
+  type Bounds,
+  boundsAround,
+  parseInput,
+  printInput,
+  RECENT_SPANS,
+  recentSpanLike,
+  zoomOut,
+} from '../../model/time-span.js'
 import type { View } from '../../model/view.js'
 import { show, useView } from '../hooks/use-view.js'
 import { Input, readForm, Segments, Select } from '../parts/controls.js'
@@ -18,15 +26,15 @@ interface ToolbarProps {
 }
 
 export function Toolbar({ answering, isCorrecting, onCorrect }: ToolbarProps) {
-  const { shape, isLive } = useView()
-  const { value: answer, choice, typed, isLoading } = answering
+  const { shape, span } = useView()
+  const { value: answer, choice, typed, isLoading, isLive, canFollow } = answering
   return (
     <div className="row">
       {typed === '' && choice && <Range choice={choice} />}
       {typed === '' && choice && <Functions choice={choice} />}
       {typed !== '' && <span className="muted">The answer of your query</span>}
       <div className="row at-end">
-        {isLoading && (
+        {isLoading && !answering.isRunning && (
           <button type="button" className="late" onClick={answering.cancel}>
             Cancel
           </button>
@@ -40,8 +48,9 @@ export function Toolbar({ answering, isCorrecting, onCorrect }: ToolbarProps) {
         <button
           type="button"
           aria-pressed={isLive}
-          title="Run the query again every two seconds"
-          onClick={() => show({ isLive: !isLive })}
+          disabled={!canFollow}
+          title="Follow new points. A typed query needs now() in place of its dates"
+          onClick={() => show({ isLive: !isLive, span: recentSpanLike(span) })}
         >
           Live
         </button>
@@ -86,14 +95,14 @@ function Range({ choice }: { readonly choice: Choice }) {
 function BoundsForm({ bounds, isUtc }: { readonly bounds: Bounds; readonly isUtc: boolean }) {
   const [isEdited, setIsEdited] = useState(false)
   const apply = ({ from, to }: Readonly<Record<string, string>>) => {
-    const [startMs, endMs] = [from, to].map((text) => parseClock(text, isUtc))
+    const [startMs, endMs] = [parseInput(from, bounds.startMs, isUtc), parseInput(to, bounds.endMs, isUtc)]
     if (!Number.isNaN(startMs + endMs)) show({ span: boundsAround(startMs, endMs) })
   }
   const input = { type: 'datetime-local', step: 1 }
   return (
     <form className="row inline" onChange={() => setIsEdited(true)} onSubmit={(event) => apply(readForm(event))}>
-      <Input label="From" name="from" {...input} defaultValue={printClock(bounds.startMs, isUtc).slice(0, 19)} />
-      <Input label="To" name="to" {...input} defaultValue={printClock(bounds.endMs, isUtc).slice(0, 19)} />
+      <Input label="From" name="from" {...input} defaultValue={printInput(bounds.startMs, isUtc)} />
+      <Input label="To" name="to" {...input} defaultValue={printInput(bounds.endMs, isUtc)} />
       {isEdited && (
         <button type="submit" className="primary">
           Show
@@ -104,17 +113,18 @@ function BoundsForm({ bounds, isUtc }: { readonly bounds: Bounds; readonly isUtc
 }
 
 function Functions({ choice }: { readonly choice: Choice }) {
-  const { fn, shape } = useView()
+  const { fn } = useView()
   const options: Partial<Record<View['fn'], string>> = isNumeric(choice.field)
     ? {
-        auto: shape === 'chart' ? 'Min to max' : 'Points',
+        auto: 'Min to max',
         mean: 'Mean',
         min: 'Minimum',
         max: 'Maximum',
         sum: 'Sum',
         count: 'Count',
+        points: 'Points',
       }
-    : { auto: 'Points', count: 'Count' }
+    : { auto: 'Changes', count: 'Count', points: 'Points' }
   return (
     <Select label="Function" options={options} value={fn in options ? fn : 'auto'} onChange={(fn) => show({ fn })} />
   )

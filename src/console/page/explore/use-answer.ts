@@ -1,6 +1,6 @@
 /**
- * Decides what runs: the choice, the query of the address, or a text that may change data. Such a text runs once for each click, and never
- * enters the address. So no link, reload or Back can run it.
+ * Decides what is shown: the choice, the query of the address, or the answer of a text that changes data. The server says which a text is.
+ * A change runs once for each click, and never enters the address. So no link, reload or Back can run it.
  */
 
 import { useState } from 'react'
@@ -8,7 +8,9 @@ import type { SessionPolicy } from '../../../client/documents/session-document.j
 import { type Choice, functionOf } from '../../model/choice.js'
 import { type Answer, loadChoice, loadTyped } from '../../model/load-answer.js'
 import { intervalsOf } from '../../model/time-span.js'
-import { onlyReads } from '../../model/typed-text.js'
+import { findEffect, hasDate } from '../../model/typed-text.js'
+import { withTimeout } from '../../model/with-timeout.js'
+import { useAction } from '../hooks/use-action.js'
 import { type Load, useLoad } from '../hooks/use-load.js'
 import { useServer } from '../hooks/use-server.js'
 import { show, useView } from '../hooks/use-view.js'
@@ -16,57 +18,96 @@ import { show, useView } from '../hooks/use-view.js'
 /** The parts of a choice that come from the schema. */
 export type Subject = Pick<Choice, 'policy' | 'measurement' | 'field' | 'fieldNames' | 'tagKeys'>
 
-export interface Answering extends Load<Answer> {
+export interface Answering extends Omit<Load<Answer>, 'lastValue'> {
   /** It is known before its answer, and while a typed query is shown. */
   readonly choice: Choice | null
   /** '' while the choice is shown. */
   readonly typed: string
   /** The address has a text that may change data, and it waits for a click. */
   readonly isHeld: boolean
-  run(text: string): void
+  /** The text may remove data, and it waits for a confirmation. */
+  readonly isAsking: boolean
+  /** A clicked text is on its way, and cannot be cancelled. */
+  readonly isRunning: boolean
+  readonly canFollow: boolean
+  readonly isLive: boolean
+  /** Calls `onLinked` just before the text enters the address. */
+  run(text: string, isConfirmed: boolean, onLinked: () => void): void
   showChoice(): void
+}
+
+interface Clicked {
+  /** The view in which it was clicked. */
+  readonly question: string
+  readonly text: string
+  readonly isAsking?: true
+  readonly answer?: Answer
 }
 
 const LIVE_EVERY_MS = 2000
 
 export function useAnswer(policy: SessionPolicy, subject: Subject | null, isPaused: boolean): Answering {
-  const { client, reloadSession } = useServer()
+  const { client } = useServer()
   const view = useView()
   const { language, tags, span, isStoredOnly } = view
-  const fn = subject && functionOf(view, subject.field)
+  const fn = subject && functionOf(view.fn, subject.field)
   const choose = (): Choice | null =>
     subject && { ...subject, ...intervalsOf(span, client.nowMs()), tags, fn: fn!, isCombined: false }
+  const queryOf = (text: string) => ({ text, language, policy, isStoredOnly })
 
+  const action = useAction()
   const question = JSON.stringify([subject?.field.name, tags, view.fn, span, view.text, language])
-  const [clicked, setClicked] = useState<{
-    readonly text: string
-    readonly question: string
-    readonly id: number
-  } | null>(null)
-  const once = clicked?.question === question ? clicked : null
+  const [clicked, setClicked] = useState<Clicked | null>(null)
+  const once = clicked && (clicked.question === question || action.isRunning) ? clicked : null
   if (clicked !== once) setClicked(null)
 
-  const typed = once?.text ?? view.text
-  const isHeld = once === null && typed !== '' && !onlyReads(typed, language)
-  const key = once?.id ?? (typed === '' ? subject && [subject, tags, fn, span] : [typed, language, isStoredOnly])
+  const canFollow = once === null && !isPaused && !hasDate(view.text)
+  const isLive = view.isLive && canFollow && (view.text !== '' || typeof span === 'string')
   const load = useLoad(
-    isHeld ? null : key,
-    (signal) => {
-      if (typed === '') return loadChoice(client, choose()!, signal)
-      const loading = loadTyped(client, { text: typed, language, policy, isStoredOnly }, signal)
-      return once ? loading.finally(reloadSession) : loading
+    view.text === '' ? subject && ['choice', subject, tags, fn, span] : ['typed', queryOf(view.text)],
+    async (signal) => {
+      if (view.text === '') return await loadChoice(client, choose()!, signal)
+      const query = queryOf(view.text)
+      return (await findEffect(client, query, signal)) === 'reads' ? await loadTyped(client, query, signal) : null
     },
-    { keepsValue: true, refreshMs: view.isLive && once === null && !isPaused ? LIVE_EVERY_MS : 0 },
+    { keepsValue: true, isSlow: true, refreshMs: isLive ? LIVE_EVERY_MS : 0 },
   )
-  const run = (text: string) => {
-    if (!onlyReads(text, language)) return setClicked({ text, question, id: performance.now() })
-    setClicked(null)
-    if (text === view.text) load.reload()
-    else show({ text })
-  }
+
+  const run: Answering['run'] = (text, isConfirmed, onLinked) =>
+    action.run(async (change) => {
+      const query = queryOf(text)
+      const effect = await withTimeout((signal) => findEffect(client, query, signal)).catch((error) => {
+        setClicked({ question, text })
+        throw error
+      })
+      if (effect === 'reads') {
+        setClicked(null)
+        onLinked()
+        return text === view.text ? load.reload() : show({ text })
+      }
+      if (effect === 'removes' && !isConfirmed) return setClicked({ question, text, isAsking: true })
+      setClicked({ question, text })
+      const answer = await change.sendOnce(() => loadTyped(client, { ...query, idempotencyKey: change.key }))
+      setClicked({ question, text, answer })
+    })
   const showChoice = () => {
     setClicked(null)
     show({ text: '' })
   }
-  return { ...load, choice: (!load.isLoading && load.value?.choice) || choose(), typed, isHeld, run, showChoice }
+  const shown = once
+    ? { value: once.answer, error: action.error, isLoading: action.isRunning }
+    : { value: load.value ?? undefined, isLoading: load.isLoading || action.isRunning }
+  return {
+    ...load,
+    ...shown,
+    choice: (!load.isLoading && load.value?.choice) || choose(),
+    typed: once?.text ?? view.text,
+    isHeld: once === null && !load.isLoading && load.value === null,
+    isAsking: once?.isAsking === true,
+    isRunning: action.isRunning,
+    canFollow,
+    isLive,
+    run,
+    showChoice,
+  }
 }

@@ -21,17 +21,17 @@ export function Workbench({ policy, subject }: { readonly policy: SessionPolicy;
   const { session } = useServer()
   const view = useView()
   const [wantsToCorrect, setWantsToCorrect] = useState(false)
-  const [repairCount, setRepairCount] = useState(0)
   const answering = useAnswer(policy, subject, wantsToCorrect)
   const { value: answer, error, isLoading, typed } = answering
   const choice = answer?.choice ?? null
   const mayCorrect = policy.may_repair && typed === '' && subject !== null && isNumeric(subject.field)
   const isCorrecting = wantsToCorrect && mayCorrect && view.shape === 'chart' && view.fn === 'auto'
 
-  // A box belongs to the series over which it was drawn.
-  const selection = JSON.stringify([choice?.field.name, choice?.tags])
+  // A box belongs to the view in which it was drawn.
+  const selection = JSON.stringify([subject?.field.name, view.tags, view.span])
   const [marked, setMarked] = useState<{ readonly selection: string; readonly box: Box } | null>(null)
   const box = isCorrecting && marked?.selection === selection ? marked.box : null
+  if (marked !== null && box === null) setMarked(null)
   const setBox = (box: Box | null) => setMarked(box && { selection, box })
   const mark = (drawn: Box) => {
     if (isCorrecting && choice!.fn === 'extremes')
@@ -43,10 +43,6 @@ export function Workbench({ policy, subject }: { readonly policy: SessionPolicy;
     setBox(null)
     // Only the minimum and the maximum show each spike at its true value.
     if (!isCorrecting) show({ shape: 'chart', fn: 'auto' })
-  }
-  const noteRepair = () => {
-    setRepairCount(repairCount + 1)
-    if (typed === '') answering.reload()
   }
 
   const panels = {
@@ -65,6 +61,7 @@ export function Workbench({ policy, subject }: { readonly policy: SessionPolicy;
               This address has a text that may change data. It runs only when you choose Run.
             </Notice>
           )}
+          {answering.isAsking && <Notice kind="info">The statement has not run. Confirm it below.</Notice>}
           <Failure error={error} onRetry={typed === '' ? answering.reload : undefined} />
           {isLoading && !answer && (
             <div className="blank">
@@ -79,8 +76,8 @@ export function Workbench({ policy, subject }: { readonly policy: SessionPolicy;
               onMark={mark}
             />
           )}
-          {isCorrecting && choice?.fn === 'extremes' && (
-            <Correct policy={policy} choice={choice} box={box} onBox={setBox} onRepair={noteRepair} />
+          {isCorrecting && answering.choice?.fn === 'extremes' && (
+            <Correct selection={selection} policy={policy} choice={answering.choice} box={box} onBox={setBox} />
           )}
         </section>
       )}
@@ -90,7 +87,7 @@ export function Workbench({ policy, subject }: { readonly policy: SessionPolicy;
         </div>
         {panel === 'query' && <QueryPanel policy={policy} subject={subject} answering={answering} />}
         {panel === 'series' && subject && <SeriesPanel subject={subject} />}
-        {panel === 'repairs' && <RepairsPanel policy={policy} repairCount={repairCount} onRepair={noteRepair} />}
+        {panel === 'repairs' && <RepairsPanel policy={policy} />}
       </section>
     </>
   )

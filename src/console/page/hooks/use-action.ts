@@ -1,22 +1,41 @@
-/** The state of a change that the user has started. It is never aborted, and never repeated. */
+/** The only way in which the page changes something. It runs one change at a time, keeps its failure, and then loads everything again. */
 
-import { useState } from 'react'
+import { useRef, useState } from 'react'
+import { Change, UnknownOutcome } from '../../model/change.js'
+import { reloadAll } from './use-load.js'
+
+type Work = (change: Change) => Promise<unknown>
 
 export interface Action {
   readonly isRunning: boolean
   readonly error: Error | null
-  run(work: () => Promise<unknown>): void
+  /** Does nothing while the action runs. */
+  run(work: Work): void
+  /** Runs the last work again with the same key. Null unless its outcome is unknown. */
+  readonly repeat: (() => void) | null
+  /** Forgets the failure. */
+  reset(): void
 }
 
+const IDLE = { isRunning: false, error: null, repeat: null }
+
 export function useAction(): Action {
-  const [state, setState] = useState<Omit<Action, 'run'>>({ isRunning: false, error: null })
-  const run: Action['run'] = (work) => {
-    if (state.isRunning) return
-    setState({ isRunning: true, error: null })
-    work().then(
-      () => setState({ isRunning: false, error: null }),
-      (error) => setState({ isRunning: false, error }),
-    )
+  const [state, setState] = useState<Omit<Action, 'run' | 'reset'>>(IDLE)
+  const isBusy = useRef(false)
+  const run = async (work: Work, change: Change) => {
+    if (isBusy.current) return
+    isBusy.current = true
+    setState({ ...IDLE, isRunning: true })
+    try {
+      await work(change)
+      setState(IDLE)
+    } catch (error) {
+      const repeat = error instanceof UnknownOutcome ? () => run(work, change) : null
+      setState({ isRunning: false, error: error as Error, repeat })
+    } finally {
+      isBusy.current = false
+      if (change.isSent) reloadAll()
+    }
   }
-  return { ...state, run }
+  return { ...state, run: (work) => run(work, new Change()), reset: () => isBusy.current || setState(IDLE) }
 }

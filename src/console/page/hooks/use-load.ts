@@ -1,65 +1,73 @@
-/** Loads a value, and loads it again when its key changes. A load that is no longer needed is aborted, which also ends its query. */
+/**
+ * The only way in which the page loads a value. By default the value follows the server, and a silent server is a failure. A load that is
+ * no longer needed is aborted, which also ends its query.
+ */
 
-import { useEffect, useEffectEvent, useRef, useState } from 'react'
+import { keepPreviousData, QueryClient, useQuery } from '@tanstack/react-query'
+import { useRef } from 'react'
+import { TIMEOUT_MS, withTimeout } from '../../model/with-timeout.js'
 
 export interface Load<Value> {
   /** Undefined until it has loaded, and after a failure. */
   readonly value: Value | undefined
+  /** It stays after a failure. */
+  readonly lastValue: Value | undefined
   readonly error: Error | null
-  /** False during a refresh. */
+  /** False during a periodic refresh. */
   readonly isLoading: boolean
   reload(): void
   cancel(): void
 }
 
 interface LoadOptions {
-  /** The time between the end of a load and the next one; 0 = never. A hidden tab loads nothing. */
+  /** 0 = only after an action. A hidden tab loads nothing. */
   readonly refreshMs?: number
+  /** It reads points, so it has no timeout. */
+  readonly isSlow?: boolean
   /** The value of the previous key stays while the next one loads. */
   readonly keepsValue?: boolean
 }
 
-/** `key` must have all that `load` depends on, as JSON. With the key null, nothing is loaded. */
+const REFRESH_MS = 5000
+
+/** Nothing outlives its last reader. A server on loopback also responds while the browser is offline. */
+const cache = new QueryClient({
+  defaultOptions: { queries: { retry: false, gcTime: 0, networkMode: 'always', structuralSharing: false } },
+})
+
+export function reloadAll(): void {
+  void cache.invalidateQueries()
+}
+
+/** `key` is a name, and all that `load` depends on, as JSON. With the key null, nothing is loaded. */
 export function useLoad<Value>(
-  key: unknown,
+  key: readonly [name: string, ...unknown[]] | null,
   load: (signal: AbortSignal) => Promise<Value>,
-  { refreshMs = 0, keepsValue = false }: LoadOptions = {},
+  { refreshMs = REFRESH_MS, isSlow = false, keepsValue = false }: LoadOptions = {},
 ): Load<Value> {
-  const id = key === null ? null : JSON.stringify(key)
-  const [attempt, setAttempt] = useState({ isRefresh: false })
-  const [last, setLast] = useState<{ id: string; attempt: object; value?: Value; error?: Error } | null>(null)
   const running = useRef<AbortController>(null)
-  const loadLatest = useEffectEvent(load)
-
-  useEffect(() => {
-    if (id === null) return
-    const controller = new AbortController()
-    let isNeeded = true
-    running.current = controller
-    loadLatest(controller.signal).then(
-      (value) => isNeeded && setLast({ id, attempt, value }),
-      (error) =>
-        isNeeded && setLast({ id, attempt, error: controller.signal.aborted ? controller.signal.reason : error }),
-    )
-    return () => {
-      isNeeded = false
-      controller.abort()
-    }
-  }, [id, attempt])
-
-  const isSettled = last?.id === id && last?.attempt === attempt
-  useEffect(() => {
-    if (refreshMs === 0 || !isSettled) return
-    const timer = setInterval(() => document.hidden || setAttempt({ isRefresh: true }), refreshMs)
-    return () => clearInterval(timer)
-  }, [refreshMs, isSettled])
-
-  const isSameKey = last?.id === id
+  const { data, error, isFetching, isFetched, isPlaceholderData } = useQuery(
+    {
+      queryKey: key ?? [],
+      enabled: key !== null,
+      queryFn: ({ signal }) => {
+        if (!isSlow) return withTimeout(load, TIMEOUT_MS, signal)
+        running.current = new AbortController()
+        return load(AbortSignal.any([signal, running.current.signal]))
+      },
+      refetchInterval: refreshMs,
+      refetchOnWindowFocus: refreshMs > 0,
+      ...(keepsValue && key !== null && { placeholderData: keepPreviousData }),
+    },
+    cache,
+  )
+  const isOutdated = isPlaceholderData || !isFetched || cache.getQueryState(key ?? [])?.isInvalidated === true
   return {
-    value: id !== null && (isSameKey || keepsValue) ? last?.value : undefined,
-    error: (isSameKey && last?.error) || null,
-    isLoading: id !== null && !isSettled && !(isSameKey && attempt.isRefresh),
-    reload: () => setAttempt({ isRefresh: false }),
+    value: error ? undefined : data,
+    lastValue: data,
+    error,
+    isLoading: isFetching && isOutdated,
+    reload: () => void cache.invalidateQueries({ queryKey: key ?? [], exact: true }),
     cancel: () => running.current?.abort(new Error('The query was cancelled.')),
   }
 }

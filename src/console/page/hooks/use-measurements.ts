@@ -4,11 +4,11 @@ import { useLoad } from './use-load.js'
 import { useServer } from './use-server.js'
 
 /** The first measurements of a policy whose names contain `search`, by name. Without a policy, it loads nothing. */
-export function useMeasurements(policy: Table['policy'] | null, search: string, refreshMs: number) {
+export function useMeasurements(policy: Table['policy'] | null, search: string, refreshMs?: number) {
   const { client } = useServer()
   const params = policy && { db: policy.database, rp: policy.name, search, order: 'name' }
   return useLoad(
-    params,
+    params && ['measurements', params],
     async (signal) => readMeasurementList(await client.json('/api/v1/measurements', { params: params!, signal })),
     { refreshMs, keepsValue: true },
   )

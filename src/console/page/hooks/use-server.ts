@@ -10,8 +10,6 @@ export interface Server {
   readonly session: SessionDocument
   /** Undefined for a login that may not monitor, and while the server does not respond. */
   readonly sample: ServerSample | undefined
-  /** Call it after a change of the databases. */
-  reloadSession(): void
 }
 
 export const ServerContext = createContext<Server | null>(null)

@@ -1,6 +1,7 @@
 /** The controls that the pages share. Each is made of native elements, so the keyboard and screen readers work with it. */
 
 import { type ComponentProps, type FormEvent, type ReactNode, useEffect, useId, useRef, useState } from 'react'
+import type { Action } from '../hooks/use-action.js'
 
 export function Logo() {
   return (
@@ -88,7 +89,11 @@ export function Menu({
       if (isDone) details.current!.open = false
     }
     addEventListener('pointerdown', ({ target }) => closeIf(!details.current!.contains(target as Node)), listening)
-    addEventListener('keydown', ({ key }) => closeIf(key === 'Escape'), listening)
+    const onKey = ({ key }: KeyboardEvent) => {
+      if (key === 'Escape') details.current!.querySelector('summary')!.focus()
+      closeIf(key === 'Escape')
+    }
+    addEventListener('keydown', onKey, listening)
     return () => listening.abort()
   }, [isOpen])
   return (
@@ -99,37 +104,26 @@ export function Menu({
   )
 }
 
-/** Asks in its own place before it acts. */
-export function ConfirmButton({
-  label,
-  question,
-  onConfirm,
-}: {
-  readonly label: string
-  readonly question: string
-  onConfirm(): void
-}) {
-  const [isAsking, setIsAsking] = useState(false)
-  const confirm = () => {
-    setIsAsking(false)
-    onConfirm()
-  }
+/**
+ * Starts an action, and shows it running. The second click of a double click and a held key do nothing: they are no decision about what
+ * has just appeared under the pointer. Unlike `disabled`, `aria-disabled` keeps the focus.
+ */
+export function ActionButton({
+  action: { isRunning },
+  disabled = false,
+  onClick,
+  ...button
+}: { readonly action: Pick<Action, 'isRunning'> } & ComponentProps<'button'>) {
+  const isOff = isRunning || disabled
   return (
-    <span className="row">
-      {isAsking && question}
-      <button
-        type="button"
-        className={isAsking ? 'danger' : undefined}
-        onClick={isAsking ? confirm : () => setIsAsking(true)}
-      >
-        {label}
-      </button>
-      {isAsking && (
-        <button type="button" onClick={() => setIsAsking(false)}>
-          Cancel
-        </button>
-      )}
-    </span>
+    <button
+      type="button"
+      {...button}
+      aria-busy={isRunning || undefined}
+      aria-disabled={isOff}
+      onKeyDown={(event) => event.repeat && event.key === 'Enter' && event.preventDefault()}
+      onClick={(event) => (isOff || event.detail > 1 ? event.preventDefault() : onClick?.(event))}
+    />
   )
 }
 

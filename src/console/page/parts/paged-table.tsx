@@ -6,12 +6,16 @@ interface PagedTableProps<Row> {
   readonly label: string
   readonly columns: readonly ReactNode[]
   readonly rows: readonly Row[]
+  /** Long cells wrap, so that all columns fit on a phone. */
+  readonly wraps?: boolean
   cellsOf(row: Row): readonly ReactNode[]
+  /** For rows that have a state, which must stay with them when others come and go. */
+  keyOf?(row: Row): string | number
 }
 
 const PAGE_ROW_COUNT = 100
 
-export function PagedTable<Row>({ label, columns, rows, cellsOf }: PagedTableProps<Row>) {
+export function PagedTable<Row>({ label, columns, rows, wraps, cellsOf, keyOf }: PagedTableProps<Row>) {
   const [wanted, setPage] = useState(0)
   const pageCount = Math.ceil(rows.length / PAGE_ROW_COUNT)
   const page = Math.max(0, Math.min(wanted, pageCount - 1))
@@ -20,7 +24,7 @@ export function PagedTable<Row>({ label, columns, rows, cellsOf }: PagedTablePro
   return (
     <>
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls only what has the focus. */}
-      <section className="table" aria-label={label} tabIndex={0}>
+      <section className={wraps ? 'table wraps' : 'table'} aria-label={label} tabIndex={0}>
         <table>
           <thead>
             <tr>
@@ -35,7 +39,7 @@ export function PagedTable<Row>({ label, columns, rows, cellsOf }: PagedTablePro
             {[...shown.keys()].map((index) => {
               const cells = cellsOf(shown[index])
               return (
-                <tr key={first + index}>
+                <tr key={keyOf?.(shown[index]) ?? first + index}>
                   {[...cells.keys()].map((i) => (
                     <td key={i}>{cells[i]}</td>
                   ))}

@@ -1,0 +1,307 @@
+/** Each action of the console under each fault of the network: it happens at most once, and the page says which. */
+
+import type { Locator, Page, Request, Route } from 'playwright-core'
+import { beforeAll, describe, expect } from 'vitest'
+import { has, needs } from '../support/needs.js'
+import {
+  ADMIN,
+  ago,
+  choose,
+  click,
+  fill,
+  LOCKED,
+  openBox,
+  PASSWORD,
+  post,
+  see,
+  serve,
+  shareBrowser,
+  shareServer,
+  visit,
+} from './browse.js'
+
+const { test } = needs('chromium')
+shareBrowser()
+const shared = shareServer(LOCKED)
+beforeAll(async () => {
+  const order = { username: 'admin', password: PASSWORD, org: 'home', bucket: 'sensors' }
+  if (has('chromium')) await post(shared.url, '/api/v2/setup', JSON.stringify(order))
+})
+
+let nameCount = 0
+const newName = () => `n${++nameCount}`
+const write = (lines: string) => post(shared.url, '/write?db=sensors', lines, ADMIN)
+const read = async (path: string, url = shared.url) => await (await fetch(url + path, { headers: ADMIN })).json()
+const tokenNames = async (url?: string) => (await read('/api/v1/tokens', url)).tokens.map(({ name }) => name)
+const createToken = (name: string) =>
+  post(shared.url, '/api/v1/tokens', JSON.stringify({ names: [name], scopes: ['append:sensors'] }), ADMIN)
+const button = (place: Page | Locator, name: string) => place.getByRole('button', { name, exact: true }).first()
+
+async function ask(q: string): Promise<unknown[][]> {
+  const { results } = JSON.parse(await post(shared.url, '/query?db=sensors', new URLSearchParams({ q }), ADMIN))
+  return results[0].series?.[0].values ?? []
+}
+
+const valuesOf = async (name: string) => (await ask(`SELECT v FROM ${name}`)).map(([, value]) => value)
+const repairsOf = async (name: string) =>
+  (await ask('SHOW REPAIRS')).filter((row) => String(row[2]).includes(`.${name} `))
+
+async function logIn(fragment: string, options = {}): Promise<Page> {
+  const { page } = await visit(shared.url, fragment, options)
+  await fill(page, { 'User name': 'admin', Password: PASSWORD })
+  await click(page, 'Log in')
+  await button(page, 'Log out').waitFor()
+  return page
+}
+
+/** Shows the preview of scaling a point of 900 by 0.9. */
+async function previewScale(name: string): Promise<Page> {
+  await write(`${name} v=900 ${ago(600)}`)
+  const page = await logIn(`#explore?db=sensors&m=${name}&panel=repairs`)
+  await click(page, 'Correct points')
+  await openBox(page, 500, 1000)
+  await choose(page, 'Scale')
+  await fill(page, { Factor: '0.9' })
+  await page.getByRole('cell', { name: '810', exact: true }).waitFor()
+  return page
+}
+
+interface Scene {
+  readonly page: Page
+  /** It starts the action. */
+  readonly trigger: Locator
+  /** Matches the method, the address and the body of the request that makes the change. */
+  readonly request: RegExp
+  check(fault: string): Promise<void>
+}
+
+const ACTIONS: Record<string, (name: string) => Promise<Scene>> = {
+  async 'scaling a point'(name) {
+    const page = await previewScale(name)
+    const check = async () => {
+      await see(page, 'has changed 1 point')
+      await see(page, /^810$/)
+      expect([await valuesOf(name), (await repairsOf(name)).length]).toEqual([[810], 1])
+    }
+    return { page, trigger: button(page, 'Scale 1 point'), request: /q=REPAIR/, check }
+  },
+  async 'an undo'(name) {
+    await write(`${name} v=900 ${ago(600)}`)
+    const [[id]] = await ask(`REPAIR ${name} SET v = 1`)
+    const page = await logIn(`#explore?db=sensors&m=${name}&panel=repairs`)
+    const row = page.getByRole('row').filter({ hasText: `Repair ${id},` })
+    const check = async () => {
+      await row.getByText('It is undone. The undo has restored 1 point.').waitFor()
+      const undos = (await ask('SHOW REPAIRS')).filter((each) => each[2] === `UNDO REPAIR ${id}`)
+      expect([await valuesOf(name), undos.length]).toEqual([[900], 1])
+    }
+    return { page, trigger: button(row, 'Undo'), request: /q=UNDO/, check }
+  },
+  async 'a new bucket'(name) {
+    const page = await logIn('#connect')
+    await click(page, 'New bucket')
+    await fill(page, { Name: name })
+    const check = async () => {
+      await page.waitForURL(new RegExp(`db=${name}`))
+      expect((await read('/api/v1/session')).policies.filter(({ bucket }) => bucket === name)).toHaveLength(1)
+    }
+    return { page, trigger: button(page, 'Create the bucket'), request: /^POST \S+buckets/, check }
+  },
+  async 'a new token'(name) {
+    const page = await logIn('#connect')
+    await fill(page, { 'Name of its token': name })
+    const check = async (fault: string) => {
+      const isValueLost = fault === 'lost' || fault === 'repeated'
+      await see(page, isValueLost ? `token ${name} was created, but` : `have the token ${name}`)
+      await page.getByRole('cell', { name, exact: true }).waitFor()
+    }
+    return { page, trigger: button(page, 'Create the token'), request: /^POST \S+tokens/, check }
+  },
+  async 'a revocation'(name) {
+    await createToken(name)
+    const page = await logIn('#connect')
+    const trigger = button(page.getByRole('row', { name: new RegExp(`^${name} `) }), 'Revoke')
+    await trigger.click()
+    const check = async () => {
+      await see(page, `You have revoked ${name}.`)
+      expect(await tokenNames()).not.toContain(name)
+    }
+    return { page, trigger, request: /^DELETE \S+tokens/, check }
+  },
+  async 'a typed statement'(name) {
+    await write(`${name} v=900 ${ago(600)}`)
+    const page = await logIn(`#explore?db=sensors&m=${name}`)
+    await fill(page, { 'Query text': `REPAIR ${name} SET v = v / 2` })
+    await click(page, 'Run')
+    const check = async (fault: string) => {
+      const isUnknown = fault === 'lost'
+      await (isUnknown
+        ? see(page, 'may or may not have happened')
+        : page.getByRole('columnheader', { name: 'points' }).waitFor())
+      await expect.poll(() => valuesOf(name)).toEqual([450])
+    }
+    return { page, trigger: button(page, 'Run it'), request: /q=REPAIR/, check }
+  },
+  async 'the setup'() {
+    const url = await serve(LOCKED)
+    const { page } = await visit(url)
+    await fill(page, {
+      'User name': 'admin ',
+      Password: PASSWORD,
+      'Repeat the password': PASSWORD,
+      'First bucket': ' b ',
+    })
+    const check = async () => {
+      await button(page, 'Log out').waitFor()
+      expect([await tokenNames(url), (await read('/api/v1/session', url)).policies[0].bucket]).toEqual([[], 'b'])
+    }
+    return { page, trigger: button(page, 'Set up'), request: /^POST \S+setup/, check }
+  },
+  async 'a logout'() {
+    const page = await logIn('#connect')
+    const [{ name, value }] = await page.context().cookies()
+    const check = async () => {
+      await button(page, 'Log in').waitFor()
+      const headers = { cookie: `${name}=${value}`, 'X-Hyperbyte-Console': '1' }
+      expect((await fetch(`${shared.url}/api/v1/tokens`, { headers })).status).toBe(401)
+    }
+    return { page, trigger: button(page, 'Log out'), request: /^DELETE \S+session/, check }
+  },
+}
+
+const matches = (request: Request, pattern: RegExp) =>
+  pattern.test(`${request.method()} ${request.url()} ${request.postData()}`)
+
+/** Resolves with the first such request, which then waits. Later ones pass. */
+async function intercept(page: Page, pattern: RegExp): Promise<{ readonly caught: Promise<Route> }> {
+  const { promise, resolve } = Promise.withResolvers<Route>()
+  let isCaught = false
+  await page.route('**/*', (route) => {
+    if (isCaught || !matches(route.request(), pattern)) return route.fallback()
+    isCaught = true
+    resolve(route)
+  })
+  return { caught: promise }
+}
+
+const FAULTS: Record<string, (route: Route, scene: Scene) => Promise<void>> = {
+  lost: (route) => route.fetch().then(() => route.abort()),
+  async delayed(route, { trigger }) {
+    expect(await trigger.page().locator('button[aria-busy=true]').count()).toBeGreaterThan(0)
+    await route.fulfill({ response: await route.fetch() })
+  },
+  repeated: (route) => route.fetch().then(async () => route.fulfill({ response: await route.fetch() })),
+  'double-clicked': (route) => route.continue(),
+}
+
+describe.each(Object.keys(ACTIONS))('%s', (action) => {
+  test.each(Object.keys(FAULTS))('happens once when it is %s', async (fault) => {
+    const scene = await ACTIONS[action](newName())
+    const { page, trigger, request, check } = scene
+    let sentCount = 0
+    page.on('request', (each) => matches(each, request) && sentCount++)
+    const { caught } = await intercept(page, request)
+    await (fault === 'double-clicked' ? trigger.dblclick() : trigger.click())
+    await FAULTS[fault](await caught, scene)
+    await check(fault)
+    if (fault !== 'lost') expect(sentCount).toBe(1)
+    await page.unrouteAll({ behavior: 'ignoreErrors' })
+  })
+})
+
+test('a repair whose responses are all lost is found by the next confirmation, and cannot be cancelled while it runs', async () => {
+  const name = newName()
+  const page = await previewScale(name)
+  await page.route('**/query*', async (route) => {
+    if (!matches(route.request(), /q=REPAIR/)) return await route.fallback()
+    expect(await button(page, 'Cancel').isDisabled()).toBe(true)
+    await route.fetch()
+    await route.abort()
+  })
+  await click(page, 'Scale 1 point')
+  await see(page, 'may or may not have run')
+  await page.unrouteAll({ behavior: 'wait' })
+  await click(page, 'Confirm again')
+  await see(page, 'has changed 1 point')
+  expect(await valuesOf(name)).toEqual([810])
+})
+
+test('a double click does not confirm a preview that has changed, and a new box ends the notice', async () => {
+  const name = newName()
+  const page = await previewScale(name)
+  await write(`${name} v=901 ${ago(500)}`)
+  await click(page, 'Scale 1 point')
+  await see(page, 'so nothing was done')
+  await see(page, '900 to 901')
+  await button(page, 'Scale 2 points').hover()
+  await page.mouse.down({ clickCount: 2 })
+  await page.mouse.up({ clickCount: 2 })
+  await click(page, 'Cancel')
+  await page.getByText('so nothing was done').waitFor({ state: 'detached' })
+  expect(await valuesOf(name)).toEqual([900, 901])
+})
+
+test('the notice of a repair follows an undo in the list, which says who has repaired and that a value stayed', async () => {
+  const name = newName()
+  const page = await previewScale(name)
+  await click(page, 'Scale 1 point')
+  await see(page, 'has changed 1 point')
+  const [[time]] = await ask(`SELECT v FROM ${name}`)
+  await write(`${name} v=5 ${Date.parse(String(time))}000000`)
+  await page.setViewportSize({ width: 390, height: 800 })
+  const undo = button(page.getByRole('row').filter({ hasText: new RegExp(`ago, by admin.*\\.${name} `) }), 'Undo')
+  const { x, width } = (await undo.boundingBox())!
+  expect(x + width).toBeLessThan(390)
+  await undo.click()
+  await see(page, /Repair \d+ is undone. .* 1 value stayed, because a client has written there/)
+  expect(await button(page.getByRole('region', { name: 'Answer' }), 'Undo').count()).toBe(0)
+})
+
+test('a double click on Revoke only asks, and two revocations can run at once', async () => {
+  const names = ['a'.repeat(45), newName()]
+  for (const name of names) await createToken(name)
+  const page = await logIn('#connect', { viewport: { width: 390, height: 800 } })
+  const [first, second] = names.map((name) =>
+    button(page.getByRole('row', { name: new RegExp(`^${name} `) }), 'Revoke'),
+  )
+  await first.dblclick()
+  await see(page, 'For good?')
+  expect(await tokenNames()).toContain(names[0])
+  const { caught } = await intercept(page, /^DELETE/)
+  for (const each of [first, second, second]) await each.click()
+  await see(page, `You have revoked ${names[1]}.`)
+  await (await caught).continue()
+  await see(page, `You have revoked ${names[1]}, ${names[0]}.`)
+})
+
+test('the setup refuses a name with a colon, and leads to the login if the network fails after it', async () => {
+  const url = await serve(LOCKED)
+  const { page } = await visit(url)
+  await fill(page, { 'User name': 'ops:admin', Password: PASSWORD, 'Repeat the password': PASSWORD })
+  await click(page, 'Set up')
+  await see(page, 'a user name with a colon')
+  await page.route('**/session', (route) => (route.request().method() === 'POST' ? route.abort() : route.fallback()))
+  await fill(page, { 'User name': 'admin' })
+  await click(page, 'Set up')
+  await button(page, 'Log in').waitFor()
+  expect(await tokenNames(url)).toEqual([])
+})
+
+test('a new token outlives a visit to the chart, and its first point shows beside 210 busier devices', async () => {
+  const order = JSON.stringify({ name: 'home/kitchen', retentionRules: [] })
+  await post(shared.url, '/api/v2/buckets', order, ADMIN)
+  for (let i = 0; i < 420; i++)
+    await post(shared.url, '/write?db=sensors', 'busy v=1', { ...ADMIN, 'x-forwarded-for': `10.0.0.${i % 210}` })
+  const page = await logIn('#connect')
+  await page.getByLabel('Bucket').selectOption('home/kitchen')
+  await page.waitForURL(/home/)
+  await fill(page, { 'Name of its token': 'kitchen' })
+  await click(page, 'Create the token')
+  const token = /Token (\S+)'/.exec((await page.textContent('pre'))!)![1]
+  await post(shared.url, '/api/v2/write?org=home&bucket=home/kitchen', 'oven v=1', { authorization: `Token ${token}` })
+  await see(page, /kitchen@.* has sent 1 point/)
+  await click(page, /^oven/, 'link')
+  await page.getByRole('img', { name: /A chart/ }).waitFor()
+  await page.goBack()
+  await see(page, token)
+})

@@ -1,0 +1,152 @@
+/** The pages show what the server has, and keep what the user has typed. These tests also run on ClickHouse. */
+
+import { readFile } from 'node:fs/promises'
+import type { Page } from 'playwright-core'
+import { expect } from 'vitest'
+import { dragOverChart } from '../../scripts/open-browser.mjs'
+import { needs } from '../support/needs.js'
+import { ago, cellsOf, choose, click, fill, post, runText, see, shareBrowser, shareServer, visit } from './browse.js'
+
+const { test } = needs('chromium')
+shareBrowser()
+const shared = shareServer()
+
+const ask = (q: string) => post(shared.url, '/query', new URLSearchParams({ q }))
+const editorOf = (page: Page) => page.getByRole('textbox', { name: 'Query text' })
+const linesOf = (page: Page) => editorOf(page).locator('.cm-line').allTextContents()
+
+let databaseCount = 0
+
+async function open(lines: string, view = '', options = {}) {
+  const database = `db${++databaseCount}`
+  const write = (text: string, policy = '') => post(shared.url, `/write?db=${database}&rp=${policy}`, text)
+  await ask(`CREATE DATABASE ${database} WITH SHARD DURATION 52w`)
+  await write(lines)
+  return { ...(await visit(shared.url, `#explore?db=${database}${view}`, options)), database, write }
+}
+
+test('a typed year in Berlin has 8,760 hours in the table and the CSV', async () => {
+  const lines = Array.from({ length: 9000 }, (_, i) => `m v=1 ${Date.UTC(2022, 11, 28, i)}000000`)
+  const { page } = await open(lines.join('\n'), '&m=m&fn=sum&as=table', { timezoneId: 'Europe/Berlin' })
+  await page.getByLabel('Time range').selectOption('From … to …')
+  await fill(page, { From: '2023-01-01T00:00', To: '2024-01-01T00:00' })
+  await click(page, 'Show')
+  for (const [fn, caption] of [
+    ['Sum', 'The sum of each 6h'],
+    ['Points', 'The points'],
+  ]) {
+    await page.getByLabel('Function').selectOption(fn)
+    await see(page, `${caption}, from 2023-01-01 00:00:00 to 2024-01-01 00:00:00.`)
+    const [download] = await Promise.all([page.waitForEvent('download'), click(page, 'CSV')])
+    const rows = (await readFile(await download.path(), 'utf8')).trim().split('\r\n').slice(1)
+    expect(rows.reduce((sum, row) => sum + Number(row.split(',')[1]), 0)).toBe(8760)
+  }
+})
+
+test('the table has the rows of the chart, and the legend has no value where a series is silent', async () => {
+  const line = (k: string, i: number) => `m,k=${k} v=100000.01 ${ago(600 * i)}`
+  const lines = Array.from({ length: 1000 }, (_, i) => [line('a', i), ...(i < 400 || i > 600 ? [line('b', i)] : [])])
+  const { page } = await open(lines.flat().join('\n'), '&m=m&span=7d')
+  await page.locator('.u-over').hover()
+  await expect.poll(() => page.locator('.legend button').allTextContents()).toEqual([' k=a 100000.01', ' k=b no value'])
+  await choose(page, 'Table')
+  await expect.poll(() => page.getByRole('columnheader').allTextContents()).toEqual(['time', 'min', 'max', 'k'])
+})
+
+test('an old state is marked as carried over, and the future has none', async () => {
+  const { page, database } = await open(`door v="shut" ${ago(3 * 86_400 + 60)}`, '&m=door&span=1h')
+  await see(page, /shut, carried over from 3d\S* ago/)
+  await page.goto(`${shared.url}/#explore?db=${database}&m=door&from=2200-01-01&to=2200-01-02`)
+  await see(page, 'no value')
+})
+
+test('the editor keeps what is typed, and has the query of the answer after Back and a reload', async () => {
+  const { page } = await open(`heat celsius=20,maintotal=7 ${ago(60)}`, '&m=heat&as=table')
+  await fill(page, { 'Query text': 'SELECT * FROM heat WHERE celsiu' })
+  await page.keyboard.type('s')
+  await page.keyboard.press('Control+Space')
+  await page.keyboard.press('Enter')
+  await page.keyboard.type('> 1')
+  const typed = ['SELECT * FROM heat WHERE celsius', '> 1']
+  await choose(page, 'Series')
+  await choose(page, 'Query')
+  await expect.poll(() => linesOf(page)).toEqual(typed)
+
+  await click(page, 'Run')
+  await page.waitForURL(/q=SELECT/)
+  const second = ['-- two', 'SELECT maintotal FROM heat; SELECT celsius FROM heat']
+  await runText(page, second.join('\n'))
+  await page.waitForURL(/maintotal/)
+  await page.goBack()
+  await expect.poll(() => linesOf(page)).toEqual(typed)
+  await page.goForward()
+  await page.reload()
+  await expect.poll(() => linesOf(page)).toEqual(second)
+  await expect.poll(() => cellsOf(page, 'Rows')).toContain('7')
+})
+
+test('Live follows new points after a zoom and for a query with a comment, and is off for fixed times', async () => {
+  const { page, write } = await open(`m v=1 ${ago(60)}`, '&m=m')
+  const live = page.getByRole('button', { name: 'Live' })
+  await dragOverChart(page, { left: 0.1, top: 0.1, right: 0.2, bottom: 0.5 })
+  await page.waitForURL(/from=/)
+  await live.click()
+  await write(`m v=2 ${ago(30)}`)
+  await see(page, '1 to 2')
+  await click(page, 'Run')
+  await see(page, 'The answer of your query')
+  expect([await live.isDisabled(), await live.getAttribute('aria-pressed')]).toEqual([true, 'false'])
+  await runText(page, '-- all\nSELECT v FROM m')
+  await page.locator('[aria-pressed=true]', { hasText: 'Live' }).waitFor()
+  await write(`m v=3 ${ago(20)}`)
+  await see(page, '1 to 3')
+})
+
+test('lists and ages follow the server', async () => {
+  const { page, write } = await open(`m,k=a v=1 ${ago(7200)}`, '&m=m&panel=series')
+  await expect.poll(() => cellsOf(page, 'Series')).toEqual(['k=a', expect.stringMatching(/^2h/)])
+  await write(`m,k=a v=1,added=2 ${ago(0)}\nm,k=a,room=b v=1\nother v=1`)
+  await ask('CREATE DATABASE elsewhere')
+  await page.getByRole('radio', { name: 'added' }).waitFor()
+  await page.locator('summary', { hasText: 'room' }).click()
+  await page.getByRole('searchbox', { name: 'Find a value of room' }).press('Escape')
+  expect(await page.evaluate('document.activeElement.textContent')).toBe('room')
+  await page.getByRole('option', { name: 'elsewhere' }).waitFor({ state: 'attached' })
+  await expect.poll(() => cellsOf(page, 'Series')).not.toContainEqual(expect.stringMatching(/^2h/))
+  await page.getByRole('searchbox', { name: 'Find a measurement' }).fill('oth')
+  await page.keyboard.press('Enter')
+  await page.getByRole('heading', { name: 'other' }).waitFor()
+})
+
+test('the verdict tells a silent server from a refusal', async () => {
+  const { page } = await open('m v=1')
+  await page.locator('summary .verdict').waitFor()
+  await page.route('**/top', (route) => route.fulfill({ status: 403, json: { error: 'this login may not monitor' } }))
+  await see(page, 'This login may not monitor')
+  await page.route('**/top', () => {})
+  await see(page, 'No response')
+})
+
+test('Connect shows a write under its own policy, and says why a request was refused', async () => {
+  const { page, database, write, problems } = await open('m v=1')
+  await ask(`CREATE RETENTION POLICY week ON ${database} DURATION 7d REPLICATION 1`)
+  await write('m v=1 \nm,k=a v=1\nm,k=b v=1', 'week')
+  await click(page, 'Connect', 'link')
+  await see(page, 'has sent 1 point,')
+  await page.getByLabel('Database').selectOption(`${database}/week`)
+  await see(page, 'has sent 3 points')
+  await fetch(`${shared.url}/write?db=${database}`)
+  await fetch(`${shared.url}/wirte?db=${database}`, { method: 'POST' })
+  await fetch(`${shared.url}/write?db=${database}`, { method: 'POST', body: 'm v=1\r\n' })
+  for (const text of ['GET /write; use POST', 'POST /wirte', 'end in CRLF']) await see(page, text)
+  await choose(page, 'Grafana')
+  await see(page, 'Default bucket')
+  expect(problems).toEqual([])
+})
+
+test('the page opens in a browser whose language is no valid tag', async () => {
+  const { page } = await open('m v=1', '&m=m')
+  await page.addInitScript("Object.defineProperty(navigator, 'language', { value: 'C' })")
+  await page.reload()
+  await page.getByRole('img', { name: /A chart/ }).waitFor()
+})
