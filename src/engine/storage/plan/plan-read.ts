@@ -311,7 +311,7 @@ function objectToCalls(request: AggregateRequest, { groups }: ReadFacts, limits:
 }
 
 function objectToKernel(request: AggregateRequest, buckets: Buckets, facts: ReadFacts, limits: ReadLimits): Objection {
-  const { sources, memory, blocks } = facts
+  const { groups, sources, memory, blocks } = facts
   const totalCount = buckets.count * request.calls.length
   if (totalCount > limits.kernelGroupTotalsMax || totalCount * request.groups.length > limits.kernelTotalsMax) {
     return 'there are many buckets'
@@ -321,7 +321,8 @@ function objectToKernel(request: AggregateRequest, buckets: Buckets, facts: Read
   if (facts.isBesideCached) return null
   if (hasManyLookups(limits.fewLookups, facts, limits) && !canLocate(facts, limits))
     return 'there are many series or files'
-  if (sources.copiedRowCount >= limits.kernelCopiedRowsMax) return 'many rows are in memory, or may repeat a point'
+  if (sources.copiedRowCount >= limits.kernelCopiedRowsMax * groups.seriesCount)
+    return 'many rows of one series are in memory, or may repeat a point'
   return decodesTooOften(memory.cacheBytes, facts, limits) ? MANY_DECODES : null
 }
 

@@ -51,8 +51,8 @@ export const READ_LIMITS = {
   kernelTotalsMax: 4_000_000,
   /** Buckets in local time are listed first. The operators take more of them. */
   listedBucketsMax: 8192,
-  /** Rows in memory, and those that may repeat a point, are copied one by one. Beyond this many, DuckDB is faster. */
-  kernelCopiedRowsMax: 500_000,
+  /** Rows in memory, and those that may repeat a point, are copied, one series at a time. DuckDB can spill more than this many. */
+  kernelCopiedRowsMax: 1_000_000,
   /** Copying a row takes as long as folding so many. */
   copiedRowCost: 16,
   /** With fewer rows, in all or in a series, reading both ends of the range takes as long as reading all of it. */

@@ -144,6 +144,8 @@ test.each<[string, Changes, string]>([
   ['floats that are added backwards', { request: { isDescending: true } }, 'sql-aggregate'],
   ['one group beyond the cache', { blocks: { byteCount: 900 * MIB, groupBytesMax: 900 * MIB } }, 'kernel'],
   ['short series that share blocks beyond the cache', { blocks: SHARED }, 'sql-aggregate'],
+  ['a late point among many rows in memory', { sources: { copiedRowCount: 2e6 } }, 'kernel'],
+  ['such rows in one series', { groups: { seriesCount: 1 }, sources: { copiedRowCount: 2e6 } }, 'sql-aggregate'],
   ['a spread', { request: { calls: callsOf('spread') } }, 'kernel'],
   ['short-lived series', SHORT_LIVED, 'kernel'],
   ['many long series', { groups: { seriesCount: 5000 }, sources: { fileRowCount: 4e6 } }, 'kernel'],
