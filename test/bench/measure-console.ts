@@ -18,7 +18,14 @@ import { median } from './statistics.js'
 /** Milliseconds by load. */
 export type ConsoleResult = Record<string, number>
 
-type ConsoleOptions = { repository: string; workDir: string; seed: number; scale: number; announce(step: string): void }
+type ConsoleOptions = {
+  repository: string
+  loads: readonly string[]
+  workDir: string
+  seed: number
+  scale: number
+  announce(step: string): void
+}
 
 const WARM_UP_COUNT = 3
 const VISIT_COUNT = 7
@@ -30,10 +37,12 @@ const NOTE_CHART = `globalThis.drawn = new Promise((resolve, reject) => {
   new MutationObserver(note).observe(document, { childList: true, subtree: true })
 })`
 
-const LOADS: Record<string, { days: number; create(scale: LoadScale): Pick<Load, 'requests'> }> = {
-  home: { days: 364, create: home },
-  'large-fleet': { days: 4, create: largeFleet },
+/** `--load` chooses them by `family`. */
+const LOADS: Record<string, { family: string; days: number; create(scale: LoadScale): Pick<Load, 'requests'> }> = {
+  home: { family: 'home', days: 364, create: home },
+  'large-fleet': { family: 'fleet', days: 4, create: largeFleet },
   '20,000 measurements': {
+    family: 'devices',
     days: 1,
     create: ({ endS }) => {
       const lines = Array.from({ length: 20_000 }, (_, i) => `sensor_${i} value=${i} ${timestampOf(endS)}`)
@@ -44,13 +53,14 @@ const LOADS: Record<string, { days: number; create(scale: LoadScale): Pick<Load,
 
 export async function measureConsole(
   kind: ServerKind,
-  { repository, workDir, seed, scale, announce }: ConsoleOptions,
+  { repository, loads, workDir, seed, scale, announce }: ConsoleOptions,
 ): Promise<ConsoleResult> {
   const { openBrowser } = await import(pathToFileURL(join(repository, 'scripts/open-browser.mjs')).href)
   const browser: Browser = await openBrowser()
   const result: ConsoleResult = {}
   try {
-    for (const [i, [name, { days, create }]] of Object.entries(LOADS).entries()) {
+    for (const [i, [name, { family, days, create }]] of Object.entries(LOADS).entries()) {
+      if (!loads.includes(family)) continue
       announce(`the first chart of the console: ${name}`)
       const server = await startEmpty(kind, join(workDir, `console-${i}`))
       for (const body of joinRequests(create({ seed, days: scale * days, endS: Math.floor(Date.now() / 1000) })))

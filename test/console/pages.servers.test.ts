@@ -107,7 +107,7 @@ test('lists and ages follow the server', async () => {
   await expect.poll(() => cellsOf(page, 'Series')).toEqual(['k=a', expect.stringMatching(/^2h/)])
   await write(`m,k=a v=1,added=2 ${ago(0)}\nm,k=a,room=b v=1\nother v=1`)
   await ask('CREATE DATABASE elsewhere')
-  await page.getByRole('radio', { name: 'added' }).waitFor()
+  await page.getByRole('radio', { name: 'added', checked: false }).waitFor()
   await page.locator('summary', { hasText: 'room' }).click()
   await page.getByRole('searchbox', { name: 'Find a value of room' }).press('Escape')
   expect(await page.evaluate('document.activeElement.textContent')).toBe('room')

@@ -1,5 +1,6 @@
 /** One measurement: its size, the choice of a field and of tag values, and below them the answer. */
 
+import { useState } from 'react'
 import { readColumnList } from '../../../client/documents/server-sample.js'
 import type { SessionPolicy } from '../../../client/documents/session-document.js'
 import { countedWithCommas } from '../../../client/text/format-counted.js'
@@ -27,7 +28,10 @@ export function Measurement({ policy, measurement }: { readonly policy: SessionP
     readColumnList(await client.json('/api/v1/columns', { params, signal })),
   )
   const { fields = [], tags = [] } = columns.lastValue ?? {}
-  const field = findField(fields, view.field, policy)
+  // A field that appears later must not replace the one that is shown.
+  const [firstShown, setFirstShown] = useState('')
+  if (firstShown === '' && fields.length > 0) setFirstShown(findField(fields, '', policy).name)
+  const field = findField(fields, view.field || firstShown, policy)
   const fieldNames = fields.map(({ name }) => name)
   const tagKeys = tags.map(({ name }) => name)
   const FieldChooser = fields.length > SEGMENT_COUNT_MAX ? Select : Segments
