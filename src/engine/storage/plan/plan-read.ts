@@ -321,6 +321,9 @@ function objectToKernel(request: AggregateRequest, buckets: Buckets, facts: Read
   if (facts.isBesideCached) return null
   if (hasManyLookups(limits.fewLookups, facts, limits) && !canLocate(facts, limits))
     return 'there are many series or files'
+  // The result cache has no totals. DuckDB keeps its copy of a memtable, but needs much memory for repeated points.
+  if (request.window === null && !sources.hasRepeats && sources.copiedRowCount >= limits.fewRows)
+    return 'many rows are in memory'
   if (sources.copiedRowCount >= limits.kernelCopiedRowsMax * groups.seriesCount)
     return 'many rows of one series are in memory, or may repeat a point'
   return decodesTooOften(memory.cacheBytes, facts, limits) ? MANY_DECODES : null

@@ -24,6 +24,8 @@ export interface SourceFacts {
   readonly share: number
   /** The rows that must be copied one by one: those in memory, and those that may repeat a point. */
   readonly copiedRowCount: number
+  /** Whether any point in the range may have several rows. */
+  readonly hasRepeats: boolean
   /** The part of the requested range that has rows. */
   readonly storedRange: TimeRange
   /** Whether a file has a requested field in two types, and whether a memtable has. */
@@ -75,6 +77,7 @@ export function surveySources(set: SourceSet, { range, fields }: ScanRequest, sh
     fileRowCount: files.reduce((sum, { file }) => sum + file.rowCount, 0),
     share,
     copiedRowCount: (inMemory + estimateDirtyRows({ sources: files, dirtySpans })) * share,
+    hasRepeats: dirtySpans.length > 0,
     storedRange: clipToSources(sources, range) ?? range,
     hasMixedTypes: files.some(({ file }) => findColumns(file) === null),
     hasMixedMemtables: memtables.some((source) => findFields(source.fields, fields) === null),
