@@ -12,11 +12,22 @@ import { ByteWriter, type DeflatedText, type Piece } from './encode/byte-writer.
 /** DEFLATE, no name, no time, the fastest algorithm, Unix. */
 const HEADER = Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 4, 3)
 const FINAL_BLOCK = Uint8Array.of(3, 0)
+/** In CRC-32, the highest bit of a word is the lowest power of x. */
+const [POLYNOMIAL, ONE] = [0xedb88320, 0x80000000]
 
 /** `text` has 1 to `DEFLATE_BYTES_MAX` bytes. The result shares no memory with it. */
 export function deflateText(text: Uint8Array): DeflatedText {
-  const crcChange = crc32(text) ^ crc32(Buffer.allocUnsafe(text.length).fill(0))
-  return { block: deflateBlock(text).slice(), length: text.length, crcChange }
+  const crc = crc32(text)
+  return { block: deflateBlock(text).slice(), length: text.length, crc, crcShift: crc32(text, ONE) ^ crc }
+}
+
+/** Continues a CRC without reading the text. A CRC is linear, so the bytes before it count as one product of polynomials. */
+function appendCrc(before: number, { crc, crcShift }: DeflatedText): number {
+  for (let factor = before, term = crcShift; factor !== 0; factor <<= 1) {
+    crc ^= term & (factor >> 31)
+    term = (term >>> 1) ^ (POLYNOMIAL & -(term & 1))
+  }
+  return crc >>> 0
 }
 
 export class GzipMember {
@@ -34,20 +45,21 @@ export class GzipMember {
     for (const { start, text } of piece.gaps ?? []) {
       this.#deflate(piece, at, start)
       packed.copy(text.block)
-      this.#crc = (crc32(piece.subarray(at, start + text.length), this.#crc) ^ text.crcChange) >>> 0
+      this.#crc = appendCrc(this.#crc, text)
       at = start + text.length
     }
     this.#deflate(piece, at, piece.length)
-    // zlib takes an empty array without memory for a request to start again.
-    if (at < piece.length) this.#crc = crc32(piece.subarray(at), this.#crc)
     this.#length = (this.#length + piece.length) >>> 0
     if (isLast) this.#writeTrailer()
     return packed.take()
   }
 
   #deflate(piece: Buffer, start: number, end: number): void {
-    for (let at = start; at < end; at += DEFLATE_BYTES_MAX)
-      this.#packed.copy(deflateBlock(piece.subarray(at, Math.min(end, at + DEFLATE_BYTES_MAX))))
+    for (let at = start; at < end; at += DEFLATE_BYTES_MAX) {
+      const text = piece.subarray(at, Math.min(end, at + DEFLATE_BYTES_MAX))
+      this.#packed.copy(deflateBlock(text))
+      this.#crc = crc32(text, this.#crc)
+    }
   }
 
   #writeTrailer(): void {

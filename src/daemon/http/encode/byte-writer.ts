@@ -23,8 +23,9 @@ export interface DeflatedText {
   readonly block: Uint8Array
   /** The length of the text. */
   readonly length: number
-  /** A CRC is linear: it changes by these bits when the text takes the place of zeros. */
-  readonly crcChange: number
+  readonly crc: number
+  /** x to the power of the text's bits, modulo the polynomial of CRC-32. */
+  readonly crcShift: number
 }
 
 /** Zeros from `start` on stand for the text. */
