@@ -109,7 +109,9 @@ const STEPS: Record<string, Step> = {
     )
   },
   changeType: async (fleet) => (fleet.type = fleet.type === '' ? 'i' : ''),
-  repair: async (fleet) => fleet.nodes.length > 1 || fleet.say(`REPAIR m SET n = n + 1 WHERE ${fleet.someRange()}`),
+  // The same repair is refused the second time.
+  repair: async (fleet) =>
+    fleet.nodes.length > 1 || fleet.say(`REPAIR m SET n = n + ${fleet.transcript.length} WHERE ${fleet.someRange()}`),
 }
 
 /** Returns how many answers have used the result cache. */
