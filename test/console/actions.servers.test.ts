@@ -1,8 +1,12 @@
 /** Each action of the console under each fault of the network: it happens at most once, and the page says which. */
 
+import { mkdtemp } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
 import type { Locator, Page, Request, Route } from 'playwright-core'
-import { beforeAll, describe, expect } from 'vitest'
+import { beforeAll, describe, expect, onTestFinished } from 'vitest'
 import { has, needs } from '../support/needs.js'
+import { serveBin, stopServed } from '../support/serve-bin.js'
 import {
   ADMIN,
   ago,
@@ -31,7 +35,7 @@ beforeAll(async () => {
 let nameCount = 0
 const newName = () => `n${++nameCount}`
 const write = (lines: string) => post(shared.url, '/write?db=sensors', lines, ADMIN)
-const read = async (path: string, url = shared.url) => await (await fetch(url + path, { headers: ADMIN })).json()
+const read = async (route: string, url = shared.url) => await (await fetch(url + route, { headers: ADMIN })).json()
 const tokenNames = async (url?: string) => (await read('/api/v1/tokens', url)).tokens.map(({ name }) => name)
 const createToken = (name: string) =>
   post(shared.url, '/api/v1/tokens', JSON.stringify({ names: [name], scopes: ['append:sensors'] }), ADMIN)
@@ -224,6 +228,49 @@ test('a repair whose responses are all lost is found by the next confirmation, a
   await click(page, 'Confirm again')
   await see(page, 'has changed 1 point')
   expect(await valuesOf(name)).toEqual([810])
+})
+
+test('an unknown outcome shows in the view to which the user has gone on', async () => {
+  const page = await previewScale(newName())
+  const hasLeft = Promise.withResolvers<void>()
+  await page.route('**/query*', async (route) => {
+    if (!matches(route.request(), /q=REPAIR/)) return await route.fallback()
+    await hasLeft.promise
+    await route.abort()
+  })
+  await click(page, 'Scale 1 point')
+  await click(page, 'Connect', 'link')
+  await button(page, 'New bucket').waitFor()
+  hasLeft.resolve()
+  await see(page, /in an earlier view: .* may or may not have happened/)
+  await click(page, 'Dismiss')
+  await page.getByText('an earlier view').waitFor({ state: 'detached' })
+})
+
+test('a typed repair shows its preview before it runs', async () => {
+  const name = newName()
+  await write(`${name} v=900 ${ago(600)}`)
+  const page = await logIn(`#explore?db=sensors&m=${name}`)
+  await fill(page, { 'Query text': `REPAIR ${name} SET v = v / 2` })
+  await click(page, 'Run')
+  await see(page, 'This is its preview')
+  await page.getByRole('cell', { name: /v=450/ }).waitFor()
+  expect(await valuesOf(name)).toEqual([900])
+})
+
+test('a server with data but without an admin asks for one, and logs it in', async () => {
+  const dataDir = await mkdtemp(path.join(tmpdir(), 'console-'))
+  const open = await serveBin(['--data-dir', dataDir])
+  await post(open.url, '/query', new URLSearchParams({ q: 'CREATE DATABASE old' }))
+  await stopServed(open, 'SIGTERM')
+  const locked = await serveBin(['--data-dir', dataDir], { environment: LOCKED })
+  onTestFinished(async () => void (await stopServed(locked, 'SIGKILL')))
+  const { page } = await visit(locked.url)
+  const password = `${PASSWORD}'\\`
+  await fill(page, { 'User name': 'the "admin"', Password: password, 'Repeat the password': password })
+  await click(page, 'Set up')
+  await button(page, 'Log out').waitFor()
+  expect(await page.getByRole('option', { name: 'old' }).count()).toBe(1)
 })
 
 test('a double click does not confirm a preview that has changed, and a new box ends the notice', async () => {

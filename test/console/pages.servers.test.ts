@@ -43,6 +43,15 @@ test('a typed year in Berlin has 8,760 hours in the table and the CSV', async ()
   }
 })
 
+test('a local time that occurs twice has its offset', async () => {
+  const lines = [-1, 0, 1, 2].map((hour) => `m v=1 ${Date.UTC(2023, 9, 29, hour)}000000`)
+  const { page } = await open(lines.join('\n'), '&m=m&as=table', { timezoneId: 'Europe/Berlin' })
+  await runText(page, 'SELECT v FROM m')
+  await see(page, '2023-10-29 01:00:00')
+  const times = (await cellsOf(page, 'Rows')).filter((cell) => cell !== '1').map((cell) => cell.slice(11))
+  expect(times).toEqual(['01:00:00', '02:00:00 +02:00', '02:00:00 +01:00', '03:00:00'])
+})
+
 test('the table has the rows of the chart, and the legend has no value where a series is silent', async () => {
   const line = (k: string, i: number) => `m,k=${k} v=100000.01 ${ago(600 * i)}`
   const lines = Array.from({ length: 1000 }, (_, i) => [line('a', i), ...(i < 400 || i > 600 ? [line('b', i)] : [])])

@@ -6,10 +6,10 @@ export const CONSOLE_HEADER = 'X-Hyperbyte-Console'
 
 export interface SessionDocument {
   /**
-   * `open`: the server checks no logins. `setup`: it waits for its first admin. `login`: the request has no valid login.
-   * `foreign`: the page gets nothing until `http.allowed-origins` lists its origin.
+   * `open`: the server checks no logins. `setup`: it is empty, and waits for its first admin. `first-admin`: it has no admin, but is past
+   * its setup. `login`: the request has no valid login. `foreign`: the page gets nothing until `http.allowed-origins` lists its origin.
    */
-  readonly state: 'open' | 'foreign' | 'setup' | 'login' | 'logged-in'
+  readonly state: 'open' | 'foreign' | 'setup' | 'first-admin' | 'login' | 'logged-in'
   /** Of the user or token; '' without a login. */
   readonly name: string
   readonly is_admin: boolean

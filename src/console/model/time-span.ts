@@ -74,19 +74,29 @@ export function toNs(ms: number): bigint {
   return BigInt(ms) * 1_000_000n
 }
 
-/** `2025-01-01 13:00:00`, with all decimals of the time. `time` is RFC 3339 in UTC. */
+/** `2025-01-01 13:00:00`, with all decimals of the time. A local time that occurs twice has its offset. `time` is RFC 3339 in UTC. */
 export function formatMoment(time: string, isUtc: boolean): string {
   const [seconds, fraction] = time.slice(0, -1).split('.')
-  return (
-    printClock(Date.parse(`${seconds}Z`), isUtc)
-      .slice(0, 19)
-      .replace('T', ' ') + (Number(fraction) ? `.${fraction}` : '')
-  )
+  const ms = Date.parse(`${seconds}Z`)
+  const text = printClock(ms, isUtc).slice(0, 19).replace('T', ' ') + (Number(fraction) ? `.${fraction}` : '')
+  if (isUtc || !isRepeated(ms)) return text
+  const offset = offsetMsAt(ms)
+  return `${text} ${offset < 0 ? '-' : '+'}${new Date(Math.abs(offset)).toISOString().slice(11, 16)}`
+}
+
+/** Whether the clocks go back so near that they show this time twice. */
+function isRepeated(ms: number): boolean {
+  const backMs = offsetMsAt(ms - DAY) - offsetMsAt(ms + DAY)
+  return backMs > 0 && offsetMsAt(ms - backMs) !== offsetMsAt(ms + backMs)
+}
+
+function offsetMsAt(ms: number): number {
+  return -new Date(ms).getTimezoneOffset() * MINUTE
 }
 
 /** `2025-01-01T13:00:00.000`, the form of an input for a date and a time. */
 export function printClock(ms: number, isUtc: boolean): string {
-  return new Date(isUtc ? ms : ms - new Date(ms).getTimezoneOffset() * MINUTE).toISOString().slice(0, -1)
+  return new Date(isUtc ? ms : ms + offsetMsAt(ms)).toISOString().slice(0, -1)
 }
 
 /** The reverse of `printClock`; NaN for any other text. */

@@ -1,15 +1,19 @@
 /** What the console must know about a typed query without running it. */
 
 import type { ClientError } from '../../client/client-error.js'
-import { EFFECT_PATH, type Effect } from '../../client/documents/effect-document.js'
+import { EFFECT_PATH, type EffectDocument } from '../../client/documents/effect-document.js'
 import type { ConsoleClient } from './console-client.js'
 import type { Query } from './run-query.js'
 
 /** Only a text that reads runs without a click, and enters the address. Throws the error of a text that the server cannot parse. */
-export async function findEffect(client: ConsoleClient, { text, language }: Query, signal?: AbortSignal) {
-  if (language === 'sql') return 'reads'
+export async function findEffect(
+  client: ConsoleClient,
+  { text, language }: Query,
+  signal?: AbortSignal,
+): Promise<EffectDocument> {
+  if (language === 'sql') return { effect: 'reads' }
   const body = { language, query: text }
-  return (await client.json<{ effect: Effect }>(EFFECT_PATH, { method: 'POST', body, signal })).effect
+  return await client.json(EFFECT_PATH, { method: 'POST', body, signal })
 }
 
 /** A query with a date does not follow new points. */

@@ -10,6 +10,7 @@ import { Header } from './header.js'
 import { useLoad } from './hooks/use-load.js'
 import { ServerContext } from './hooks/use-server.js'
 import { useView } from './hooks/use-view.js'
+import { LateFailures } from './parts/late-failures.js'
 import { Failure, Loading, Notice } from './parts/states.js'
 import { Start } from './start.js'
 
@@ -31,7 +32,7 @@ export function App({ client }: { readonly client: ConsoleClient }) {
         </Notice>
       </main>
     )
-  if (session.state === 'login' || session.state === 'setup')
+  if (session.state === 'login' || session.state === 'setup' || session.state === 'first-admin')
     return <Start key={session.state} client={client} state={session.state} />
   return <Pages key={session.name} client={client} session={session} error={error} />
 }
@@ -53,7 +54,7 @@ function Pages({ client, session, error }: PagesProps) {
   return (
     <ServerContext value={{ client, session, sample: sample.value }}>
       <Header error={sample.error ?? error} />
-      {page === 'connect' ? <Connect /> : <Explore />}
+      <LateFailures>{page === 'connect' ? <Connect /> : <Explore />}</LateFailures>
     </ServerContext>
   )
 }

@@ -1,8 +1,10 @@
-/** The page before a login: it logs in, or sets up an empty server. The browser keeps no secret but the session's cookie. */
+/** The page before a login: it logs in, or creates the first admin. The browser keeps no secret but the session's cookie. */
 
 import { type FormEvent, useState } from 'react'
 import { SESSION_PATH } from '../../client/documents/session-document.js'
+import { quoteIdent, quoteText } from '../../engine/client.js'
 import type { ConsoleClient, RouteCall } from '../model/console-client.js'
+import { runQuery } from '../model/run-query.js'
 import { useAction } from './hooks/use-action.js'
 import { show } from './hooks/use-view.js'
 import { ActionButton, Input, Logo, readForm, Segments } from './parts/controls.js'
@@ -10,7 +12,7 @@ import { Failure } from './parts/states.js'
 
 interface StartProps {
   readonly client: ConsoleClient
-  readonly state: 'login' | 'setup'
+  readonly state: 'login' | 'setup' | 'first-admin'
 }
 
 const PASSWORD_LENGTH_MIN = 8
@@ -24,10 +26,19 @@ export function Start({ client, state }: StartProps) {
     action.run(async (change) => {
       const post = (path: string, call: RouteCall) =>
         change.send((signal) => client.json(path, { method: 'POST', signal, ...call }))
-      if (state === 'setup') {
+      if (state !== 'login') {
         if (password !== repeated) throw new Error('the two passwords differ')
         if (username.includes(':')) throw new Error('a login cannot send a user name with a colon; choose another name')
-        // If the server is set up already, the login tells whether an earlier attempt of this form has done that.
+      }
+      // If the server has an admin already, the login tells whether an earlier attempt of this form has created it.
+      if (state === 'first-admin') {
+        const text = `CREATE USER ${quoteIdent(username)} WITH PASSWORD ${quoteText(password)} WITH ALL PRIVILEGES`
+        await change
+          .send((signal) => runQuery(client, { text, language: 'influxql', policy: null }, { signal }))
+          .catch((error) => {
+            if (error.status !== 401) throw error
+          })
+      } else if (state === 'setup') {
         await post('/api/v2/setup', { body: { username, password, org, bucket } }).catch((error) => {
           if (!/^onboarding has already been completed/.test(error.message)) throw error
         })
@@ -45,10 +56,12 @@ export function Start({ client, state }: StartProps) {
     <main className="start">
       <form className="card" onSubmit={submit}>
         <Logo />
-        <h1>{state === 'setup' ? 'Set up this server' : 'Log in'}</h1>
-        {state === 'setup' ? (
+        <h1>{state === 'login' ? 'Log in' : 'Set up this server'}</h1>
+        {state !== 'login' ? (
           <>
-            <p className="muted">Create the first admin, and a bucket for your first points.</p>
+            <p className="muted">
+              Create the first admin{state === 'setup' && ', and a bucket for your first points'}.
+            </p>
             <Input label="User name" name="username" autoComplete="username" autoFocus />
             <Input
               label="Password"
@@ -58,8 +71,8 @@ export function Start({ client, state }: StartProps) {
               minLength={PASSWORD_LENGTH_MIN}
             />
             <Input label="Repeat the password" name="repeated" type="password" autoComplete="new-password" />
-            <Input label="Organization" name="org" defaultValue="home" />
-            <Input label="First bucket" name="bucket" defaultValue="sensors" />
+            {state === 'setup' && <Input label="Organization" name="org" defaultValue="home" />}
+            {state === 'setup' && <Input label="First bucket" name="bucket" defaultValue="sensors" />}
           </>
         ) : (
           <>
@@ -81,7 +94,7 @@ export function Start({ client, state }: StartProps) {
         )}
         <Failure error={action.error} />
         <ActionButton action={action} type="submit" className="primary">
-          {state === 'setup' ? 'Set up' : 'Log in'}
+          {state === 'login' ? 'Log in' : 'Set up'}
         </ActionButton>
       </form>
     </main>

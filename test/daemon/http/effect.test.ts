@@ -23,7 +23,7 @@ test.each([
   ['influxql', 'KILL QUERY 1', 'changes'],
   ['influxql', 'SELECT * FROM cpu; DROP DATABASE db', 'removes'],
   ['influxql', '/* SELECT */ DELETE FROM m', 'removes'],
-  ['influxql', 'REPAIR m DELETE', 'removes'],
+  ['influxql', 'SHOW REPAIRS; REPAIR m DELETE', 'removes'],
   ['influxql', 'ALTER RETENTION POLICY p ON d DURATION 1d', 'removes'],
   ['flux', 'import "math"\n// to\nfrom(bucket: "auto") |> range(start: -1h) |> toFloat()', 'reads'],
   ['flux', 'from(bucket: "a") |> range(start: -1h) |> to(bucket: "b")', 'changes'],
@@ -40,4 +40,11 @@ test.each([
 test('a text that cannot be parsed has no effect, but an error with its place', async () => {
   expect(await ask('influxql', '\nSELECT FROM')).toEqual({ error: expect.stringContaining('at line 2') })
   expect(await ask('influxql', 1)).toEqual({ error: expect.stringContaining('a string in query') })
+})
+
+test('a single repair comes with its preview', async () => {
+  expect(await ask('influxql', '-- twice\nrepair m delete;')).toEqual({
+    effect: 'removes',
+    preview: 'EXPLAIN REPAIR m DELETE',
+  })
 })

@@ -52,7 +52,7 @@ export function Legend({ traces: { kind, traces }, bounds, nowMs, cursorMs, isUt
         )
       })}
       <span className="cursor">
-        {cursorMs !== null && formatMoment(new Date(cursorMs).toISOString(), isUtc).slice(0, 19)}
+        {cursorMs !== null && formatMoment(`${new Date(cursorMs).toISOString().slice(0, 19)}Z`, isUtc)}
       </span>
     </div>
   )

@@ -26,7 +26,7 @@ export function TokenList({ onRevoke }: { onRevoke(name: string): void }) {
       {revoked.size > 0 && <Notice kind="success">You have revoked {[...revoked.keys()].join(', ')}.</Notice>}
       <Warnings texts={[...new Set([...revoked.values()].flat())]} />
       {!tokens && list.isLoading && <Loading />}
-      {tokens?.length === 0 && <p className="muted">There are none yet.</p>}
+      {tokens?.length === 0 && <p className="muted">There are no tokens.</p>}
       {tokens && tokens.length > 0 && (
         <PagedTable
           label="Tokens"

@@ -82,7 +82,8 @@ function Facts({ table: { policy, measurement } }: { readonly table: Table }) {
   if (!facts) return null
   const sizes = [
     facts.seriesCount > 0 && countedWithCommas(facts.seriesCount, 'series', 'series'),
-    facts.rowCount > 0 && countedWithCommas(facts.rowCount, 'stored row'),
+    // An overwritten or deleted point counts until its file is merged.
+    facts.rowCount > 0 && `at most ${countedWithCommas(facts.rowCount, 'point')}`,
     facts.fileBytes > 0 && formatBytes(facts.fileBytes),
   ]
   return (

@@ -68,7 +68,9 @@ export function useAnswer(policy: SessionPolicy, subject: Subject | null, isPaus
     async (signal) => {
       if (view.text === '') return await loadChoice(client, choose()!, signal)
       const query = queryOf(view.text)
-      return (await findEffect(client, query, signal)) === 'reads' ? await loadTyped(client, query, signal) : null
+      return (await findEffect(client, query, signal)).effect === 'reads'
+        ? await loadTyped(client, query, signal)
+        : null
     },
     { keepsValue: true, isSlow: true, refreshMs: isLive ? LIVE_EVERY_MS : 0 },
   )
@@ -76,7 +78,7 @@ export function useAnswer(policy: SessionPolicy, subject: Subject | null, isPaus
   const run: Answering['run'] = (text, isConfirmed, onLinked) =>
     action.run(async (change) => {
       const query = queryOf(text)
-      const effect = await withTimeout((signal) => findEffect(client, query, signal)).catch((error) => {
+      const { effect, preview } = await withTimeout((signal) => findEffect(client, query, signal)).catch((error) => {
         setClicked({ question, text })
         throw error
       })
@@ -85,8 +87,11 @@ export function useAnswer(policy: SessionPolicy, subject: Subject | null, isPaus
         onLinked()
         return text === view.text ? load.reload() : show({ text })
       }
-      if (effect === 'removes' && !isConfirmed) return setClicked({ question, text, isAsking: true })
       setClicked({ question, text })
+      if (effect === 'removes' && !isConfirmed) {
+        const answer = preview === undefined ? undefined : await loadTyped(client, queryOf(preview))
+        return setClicked({ question, text, isAsking: true, answer })
+      }
       const answer = await change.sendOnce(() => loadTyped(client, { ...query, idempotencyKey: change.key }))
       setClicked({ question, text, answer })
     })

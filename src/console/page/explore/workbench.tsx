@@ -61,7 +61,9 @@ export function Workbench({ policy, subject }: { readonly policy: SessionPolicy;
               This address has a text that may change data. It runs only when you choose Run.
             </Notice>
           )}
-          {answering.isAsking && <Notice kind="info">The statement has not run. Confirm it below.</Notice>}
+          {answering.isAsking && (
+            <Notice kind="info">The statement has not run. {answer && 'This is its preview. '}Confirm it below.</Notice>
+          )}
           <Failure error={error} onRetry={typed === '' ? answering.reload : undefined} />
           {isLoading && !answer && (
             <div className="blank">

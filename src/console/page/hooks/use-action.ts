@@ -1,7 +1,8 @@
 /** The only way in which the page changes something. It runs one change at a time, keeps its failure, and then loads everything again. */
 
-import { useRef, useState } from 'react'
+import { use, useEffect, useRef, useState } from 'react'
 import { Change, UnknownOutcome } from '../../model/change.js'
+import { ReportLateFailure } from '../parts/late-failures.js'
 import { reloadAll } from './use-load.js'
 
 type Work = (change: Change) => Promise<unknown>
@@ -22,8 +23,12 @@ const IDLE = { isRunning: false, error: null, repeat: null }
 export function useAction(): Action {
   const [state, setState] = useState<Omit<Action, 'run' | 'reset'>>(IDLE)
   const isBusy = useRef(false)
+  const isMounted = useRef(true)
+  useEffect(() => () => void (isMounted.current = false), [])
+  const reportLate = use(ReportLateFailure)
   const run = async (work: Work, change: Change) => {
     if (isBusy.current) return
+    const address = location.href
     isBusy.current = true
     setState({ ...IDLE, isRunning: true })
     try {
@@ -32,6 +37,8 @@ export function useAction(): Action {
     } catch (error) {
       const repeat = error instanceof UnknownOutcome ? () => run(work, change) : null
       setState({ isRunning: false, error: error as Error, repeat })
+      if (change.isSent && (!isMounted.current || location.href !== address))
+        reportLate({ key: change.key, address, error: error as Error })
     } finally {
       isBusy.current = false
       if (change.isSent) reloadAll()

@@ -1,7 +1,7 @@
 /** `POST /api/v1/effect` parses a query without running it, and says whether it only reads. */
 
-import type { Effect } from '../../../client/documents/effect-document.js'
-import { HyperbyteError, loadFlux, parseQuery, type Statement } from '../../../engine/index.js'
+import type { Effect, EffectDocument } from '../../../client/documents/effect-document.js'
+import { HyperbyteError, loadFlux, parseQuery, printStatement, type Statement } from '../../../engine/index.js'
 import type { Exchange } from '../exchange.js'
 import { parseJsonBody } from '../read-json-body.js'
 import { QUERY_BYTES_MAX, readQueryBody } from '../read-query-body.js'
@@ -13,13 +13,18 @@ export async function serveEffect(context: ServerContext, exchange: Exchange): P
   const { language, query } = parseJsonBody(body)
   if (typeof query !== 'string' || (language !== 'influxql' && language !== 'flux'))
     throw new HyperbyteError('invalid', 'the body needs a string in query, and influxql or flux in language')
-  exchange.json(200, JSON.stringify({ effect: await findEffect(query, language) }))
+  exchange.json(200, JSON.stringify(await findEffect(query, language)))
 }
 
-async function findEffect(text: string, language: 'influxql' | 'flux'): Promise<Effect> {
-  if (language === 'flux') return (await loadFlux()).compileScript(text, undefined).mayWrite ? 'changes' : 'reads'
-  const effects = parseQuery(text, null).map(effectOf)
-  return effects.includes('removes') ? 'removes' : effects.includes('changes') ? 'changes' : 'reads'
+async function findEffect(text: string, language: 'influxql' | 'flux'): Promise<EffectDocument> {
+  if (language === 'flux')
+    return { effect: (await loadFlux()).compileScript(text, undefined).mayWrite ? 'changes' : 'reads' }
+  const statements = parseQuery(text, null)
+  const [first] = statements
+  if (statements.length === 1 && first.kind === 'repair' && !first.isPreview)
+    return { effect: 'removes', preview: printStatement({ ...first, isPreview: true }) }
+  const effects = statements.map(effectOf)
+  return { effect: effects.includes('removes') ? 'removes' : effects.includes('changes') ? 'changes' : 'reads' }
 }
 
 function effectOf(statement: Statement): Effect {

@@ -1,7 +1,7 @@
 /** `/api/v1/session`: GET says who is logged in to the console, POST logs in, and DELETE logs out. */
 
 import type { SessionDocument, SessionPolicy } from '../../../client/documents/session-document.js'
-import { isVersion2, type MetaState, withMainName } from '../../../engine/index.js'
+import { isSetupAllowed, isVersion2, type MetaState, withMainName } from '../../../engine/index.js'
 import { clearCookie, sealCookie } from '../../auth/console-cookie.js'
 import { PAGE_REFUSAL } from '../../auth/foreign-pages.js'
 import { type Identity, nameOf } from '../../auth/identity.js'
@@ -79,7 +79,7 @@ async function report(context: ServerContext, exchange: Exchange): Promise<void>
 function describe({ engine, settings }: ServerContext, identity: Identity): SessionDocument {
   const { meta } = engine.catalog
   const state = STATES[identity.kind]
-  if (state === 'setup') return { ...STRANGER, state }
+  if (state === 'setup') return { ...STRANGER, state: isSetupAllowed(meta) ? state : 'first-admin' }
   return {
     state,
     name: nameOf(identity),
