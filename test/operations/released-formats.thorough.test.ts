@@ -216,9 +216,15 @@ test.each(['data', 'restored'])(
   'released rollups give the same answers, and gain areas where raw data is left: %s',
   (place) =>
     withRollups('rollups-repairs', place, async (rollup) => {
-      for (const [text, rows] of releasedAnswers()) expect(await rollup.db.ask(text), text).toEqual(rows)
+      const answers = new Map(releasedAnswers())
+      const laterColumns = ' conflicts=0 started=2023-11-14T22:13:20Z user= key='
+      answers.set(
+        'SHOW REPAIRS',
+        answers.get('SHOW REPAIRS')!.map((row) => row + laterColumns),
+      )
+      for (const [text, rows] of answers) expect(await rollup.db.ask(text), text).toEqual(rows)
       await rollup.settle()
-      for (const [text, rows] of releasedAnswers()) expect(await rollup.db.ask(text), text).toEqual(rows)
+      for (const [text, rows] of answers) expect(await rollup.db.ask(text), text).toEqual(rows)
       expect(await rollup.row('SELECT count(/^(area|count|end|start)_w/) FROM autogen_1h.meter')).toBe(
         'count_area_w=12 count_count_w=18 count_end_w=12 count_start_w=12',
       )

@@ -285,8 +285,7 @@ export class DataNode {
     const lateWrites = new LateWrites(state, path)
     await lateWrites.load()
     if (plants.has('late-writes-given-up')) Object.defineProperties(lateWrites, NO_LATE_WRITES)
-    const pauses = new WritePauses(state, state.options.monotonicMs)
-    const parts = { state, changes, flusher, disk, digests, turns, lateWrites, pauses }
+    const parts = { state, changes, flusher, disk, digests, turns, lateWrites, pauses: path.pauses }
     const replica = new WatchedReplica(parts, judge, plants)
     if (plants.has('handed-on-over-a-gap')) state.received.startOf = () => wal.truncatedSequence
     const identity = this.#raftDisk.stored.identity ?? (await this.#join(process))
@@ -471,7 +470,7 @@ function pathOf(
     turns,
     shardGroups: state.shardGroups,
     locks: state.locks,
-    pauses: { hasSlice: () => false },
+    pauses: new WritePauses(state, state.options.monotonicMs),
     trustedClock: state.trustedClock,
     closedBefore: (database, policy) => closedBefore(state, database, policy),
     saveShardGroups: () => state.saveShardGroups(),
