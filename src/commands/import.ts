@@ -18,6 +18,7 @@ import { quoteName } from '../engine/client.js'
 import { coarseUnitOf, UNIT_NAMES } from '../operations/transfer/format-of-text.js'
 import { isInfluxExport } from '../operations/transfer/is-influx-export.js'
 import { isPipe } from '../operations/transfer/open-input.js'
+import { readStart } from '../operations/transfer/read-head.js'
 import { TIME_UNITS } from '../operations/transfer/table/cell.js'
 
 const TABLE = 'CSV, JSON, PARQUET, XLSX'
@@ -51,7 +52,8 @@ export default class Import extends BaseCommand {
   static override description =
     `The format comes from the name (.lp, .line, .csv, .tsv, .txt, .json, .jsonl, .parquet, .xlsx; text files may end in .gz), the content or --format.
 The columns of a table become fields unless --tags, --map or --timestamp-column say otherwise; --dry-run shows the result. When a table
-is ambiguous, for example with the date 01/02/2024, the import stops and names the flag that resolves it. With --resume, the same command
+is ambiguous, for example with the date 01/02/2024, the import stops and names the flag that resolves it. A table that would change
+a stored value stops before it writes, unless you pass --duplicates last. With --resume, the same command
 resumes after an interruption. Importing a file twice changes nothing for points with timestamps.
 
 EXIT CODES
@@ -112,7 +114,8 @@ EXIT CODES
     timezone: Flags.string({
       helpGroup: TABLE,
       helpValue: 'ZONE',
-      summary: 'Time zone of times without one, such as Europe/Zurich or -08:00 [default: UTC].',
+      summary:
+        'Time zone of times without one, such as Europe/Zurich or -08:00 [default: UTC on a machine in UTC; elsewhere the import asks].',
     }),
     'decimal-comma': Flags.boolean({
       allowNo: true,
@@ -155,7 +158,7 @@ EXIT CODES
     duplicates: Flags.option({ options: ['keep', 'last'] as const })({
       helpGroup: TABLE,
       summary:
-        'For rows of the same series and time: keep all values, a nanosecond apart where they collide, or the last value of each field [default: stop if a value would be lost].',
+        'For rows of the same series and time: keep all values, a nanosecond apart where they collide, or the last value of each field [default: stop if a value would be lost, or a stored one changed].',
     }),
     'skip-existing': Flags.string({
       helpGroup: TABLE,
@@ -203,7 +206,8 @@ EXIT CODES
         hint: 'leave one of them out',
       })
     }
-    if (format === 'line' && metadata.flags['precision']?.setFromDefault) refuseCoarseTimes(files)
+    const isPrecisionImplied = format === 'line' && metadata.flags['precision']?.setFromDefault === true
+    if (isPrecisionImplied) for (const file of files) if (!isPipe(file)) refuseCoarseTimes(file, readStart(file))
     if (flags['schema-only'] && isTableFormat(format)) {
       const schema = await describeFiles(files, format, flags)
       this.log(schema.text)
@@ -236,6 +240,7 @@ EXIT CODES
             },
           })),
           precision: flags.precision,
+          ...(isPrecisionImplied && { checkStart: refuseCoarseTimes }),
           areStatementsRun: format === 'influx-export',
           databaseOverride: flags.database ?? null,
         })
@@ -245,15 +250,16 @@ EXIT CODES
 }
 
 /** Read as nanoseconds, such times would be in the first minutes of 1970. */
-function refuseCoarseTimes(files: readonly string[]): void {
-  for (const file of files) {
-    const unit = file === '-' ? null : coarseUnitOf(file)
-    if (unit === null) continue
-    throw new OperationError(`the times in ${file} look like ${UNIT_NAMES[unit]}, not nanoseconds`, {
+function refuseCoarseTimes(file: string, start: string): void {
+  const unit = coarseUnitOf(start)
+  if (unit === null) return
+  throw new OperationError(
+    `the times in ${file === '-' ? 'stdin' : file} look like ${UNIT_NAMES[unit]}, not nanoseconds`,
+    {
       exit: 'usage',
       hint: `${resumeCommand(process.argv.slice(2))} --precision ${unit}   # or ns, if the points are of 1970`,
-    })
-  }
+    },
+  )
 }
 
 /** An export of InfluxDB names its databases itself, so without --database its content decides, not its name. */

@@ -21,7 +21,7 @@ import type { Target } from '../client/target.js'
 import { counted } from '../client/text/format-counted.js'
 import { BatchWriter, type WriteTotals } from '../client/write-batches.js'
 import { isDrainedBy, isPipe } from '../operations/transfer/open-input.js'
-import { checkOverwrites } from '../operations/transfer/overwritten-lines.js'
+import { checkOverwrites, OVERWRITE_HINT } from '../operations/transfer/overwritten-lines.js'
 
 export default class Write extends BaseCommand {
   static override summary = 'Write points in line protocol'
@@ -29,8 +29,8 @@ export default class Write extends BaseCommand {
     `Takes the points from the argument, from files or, with "-", from stdin. Without any of these, reads stdin unless it is a terminal. Files that end in .gz are decompressed.
 
 EXIT CODES
-  0 all written   1 more lines refused than --max-errors allows   3 some lines were refused   4 server unreachable   5 not allowed
-  6 no such database or file   9 another process holds the data directory`
+  0 all written   1 more lines refused than --max-errors allows   2 times in seconds without --precision, or lines without times that overwrite each other
+  3 some lines were refused   4 server unreachable   5 not allowed   6 no such database or file   9 another process holds the data directory`
   static override examples = [
     `<%= config.bin %> <%= command.id %> -d demo 'cpu,host=a usage=42.5'`,
     '<%= config.bin %> <%= command.id %> -d demo --precision s --file points.lp --errors-file refused.lp',
@@ -112,11 +112,7 @@ EXIT CODES
         }
         const writer = new BatchWriter({
           ...batching,
-          onBatch: (lines) => {
-            const warning = checkOverwrites(lines)
-            if (warning !== null) this.trouble(`warning: ${warning}`)
-            if (isPrecisionImplied) this.#adviseOnce('warning', checkPrecision(lines[0], '--precision'))
-          },
+          onBatch: (lines) => refuseLosses(lines, isPrecisionImplied),
           send: async (lines) => {
             if (flags.rate !== undefined) await sleepToRate(writer.totals.lineCount, flags.rate, startedMs)
             if (flags['dry-run']) return
@@ -145,14 +141,14 @@ EXIT CODES
 
   #reportRefusal(reason: string): void {
     this.trouble(`refused: ${reason}`)
-    this.#adviseOnce('  hint', repairHint(reason) ?? syntaxHint(reason))
+    this.#adviseOnce(repairHint(reason) ?? syntaxHint(reason))
   }
 
   /** A file often has the same mistake in every batch. */
-  #adviseOnce(label: string, advice: string | null): void {
+  #adviseOnce(advice: string | null): void {
     if (advice === null || this.#givenAdvice.has(advice)) return
     this.#givenAdvice.add(advice)
-    this.trouble(`${label}: ${advice}`)
+    this.trouble(`  hint: ${advice}`)
   }
 
   #report(totals: WriteTotals, isDryRun: boolean, elapsedMs: number) {
@@ -172,6 +168,15 @@ EXIT CODES
       elapsed_s: Number(seconds.toFixed(3)),
     }
   }
+}
+
+/** The server would accept these lines, but store them in 1970, or keep only the last one. */
+function refuseLosses(lines: readonly string[], isPrecisionImplied: boolean): void {
+  const loss = checkOverwrites(lines)
+  if (loss !== null) throw new OperationError(loss, { exit: 'usage', hint: OVERWRITE_HINT })
+  const doubt = isPrecisionImplied ? checkPrecision(lines[0], '--precision') : null
+  if (doubt !== null)
+    throw new OperationError(doubt, { exit: 'usage', hint: 'if the points are of 1970, add --precision ns' })
 }
 
 function nothingToWrite(): OperationError {

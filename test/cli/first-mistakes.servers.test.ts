@@ -74,8 +74,8 @@ test.each([
   ['cpu size=5kB', 3, 'a number has no unit'],
   ['cpu a=1 b=2', 3, 'commas separate the fields'],
   ['cpu,host=a', 3, 'a line is MEASUREMENT'],
-  ['temp v=1 1767225600', 0, 'precision s"'],
-  ['temp v=1 1767225600000', 0, 'precision ms"'],
+  ['temp v=1 1767225600', 2, 'precision s"'],
+  ['temp v=1 1767225600000', 2, 'precision ms"'],
 ])('the line %s gets advice, once for all batches', async (line, exit, advice) => {
   const { run } = await serve()
   const written = await run('write', `# comment\n${line}\n${line}`, '--batch', '1')

@@ -101,11 +101,33 @@ test.each(['write', 'import'])(
   },
 )
 
-test.each(['write', 'import'])('%s warns of lines that overwrite each other', async (command) => {
-  expect(await bash(`seq -f 'merged v=%.0f' 4 | hyperbyte ${command} -d demo -`)).toMatchObject({
-    exit: 0,
-    stderr: expect.stringMatching(/3 lines without a timestamp overwrite.*add timestamps/),
+test.each([
+  ['write', 2],
+  ['import', 1],
+])('%s refuses lines that overwrite each other, and its flag keeps them', async (command, exit) => {
+  const lines = `printf 'merged_${command} v=%s\\n' 1 2 3 4 > untimed.lp;`
+  expect(await bash(`${lines} hyperbyte ${command} -d demo - < untimed.lp`)).toMatchObject({
+    exit,
+    stderr: expect.stringMatching(/3 lines without a timestamp overwrite.*add timestamps.*--batch 1/s),
   })
+  expect(await bash(`${lines} hyperbyte write -d demo --batch 1 - < untimed.lp`)).toMatchObject({ exit: 0 })
+  expect(await countOf(`merged_${command}`)).toBe(4)
+})
+
+test.each(['write', 'import'])('%s refuses seconds from a pipe until it has --precision', async (command) => {
+  const line = `echo 'seconds_${command} v=1 1735689600' | hyperbyte ${command} -d demo -`
+  expect(await bash(line)).toMatchObject({ exit: 2, stderr: expect.stringContaining('--precision s') })
+  expect(await bash(`${line} --precision s`)).toMatchObject({ exit: 0 })
+  expect(await countOf(`seconds_${command}`)).toBe(1)
+})
+
+test.each(['', '--data-dir offline'])('a table from a pipe changes no stored value, with "%s"', async (flags) => {
+  const { stdout } = await bash(`load() {
+      printf 'time,v\\n1735689600,%s\\n' $1 | hyperbyte import ${flags} -d demo --create-database -m piped --format csv $2 -
+      printf $?
+    }
+    load 1; load 1; load 2; load 2 --duplicates=last; load 2`)
+  expect(stdout).toBe('00200')
 })
 
 test.each(['write', 'import'])(

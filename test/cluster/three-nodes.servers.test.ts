@@ -35,6 +35,13 @@ test('three nodes share databases and points, and one that was killed gets what 
   const { stdout } = await runBin(['debug', 'status', '--host', cluster.urlOf(2)])
   for (const node of [1, 2, 3]) expect(stdout).toMatch(new RegExp(`^ *${node} +127\\.0\\.0\\.1:\\d+ +active`, 'm'))
 
+  // An import compares its rows with those of a quorum, whichever node it asks.
+  const importOn = async (node: number, value: number) => {
+    const args = ['import', '--host', cluster.urlOf(node), '-d', 'db', '-m', 'logged', '--format', 'csv', '-']
+    return (await runBin(args, { stdin: `time,v\n1735689600,${value}\n` })).exit
+  }
+  expect([await importOn(1, 1), await importOn(2, 2), await importOn(3, 1)]).toEqual([0, 2, 0])
+
   // Without a majority nothing is acknowledged, soon nothing is stored, and only queries at `one` go on.
   await cluster.waitForReady(3)
   expect(await cluster.write(3, 'other v=0 98')).toBe('204')

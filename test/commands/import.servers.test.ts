@@ -73,7 +73,7 @@ test('times are those of the file, in whatever zone the machine is', async () =>
   put('zones.csv', 'time,v\n2026-01-01T00:00:00Z,1\n2026-01-01T01:00:00+01:00,2\n2026-01-01T00:00:01Z,3\n')
   put('naive.csv', 'time,v\n2026-01-01T00:00:00,1\n')
   for (const name of ['zones.csv', 'naive.csv']) {
-    const args = ['import', name, '-H', server.url, '-d', 'iot', '--duplicates', 'last']
+    const args = ['import', name, '-H', server.url, '-d', 'iot', '--duplicates', 'last', '--timezone', 'UTC']
     const { exit, stderr } = await runBin(args, { cwd: folder, environment: { TZ: 'Asia/Kathmandu' } })
     expect(exit, stderr).toBe(0)
   }

@@ -31,7 +31,9 @@ beforeAll(async () => {
   await db.write(POINTS)
   http = await openServerFor(db.engine, {})
   await runHere(['db', 'create', 'db', ...directory])
-  expect(await runHere(['write', '-d', 'db', ...directory], { stdin: POINTS })).toMatchObject({ exit: 0 })
+  expect(await runHere(['write', '-d', 'db', '--precision', 'ns', ...directory], { stdin: POINTS })).toMatchObject({
+    exit: 0,
+  })
 })
 
 afterAll(async () => {

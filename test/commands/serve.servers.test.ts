@@ -40,9 +40,12 @@ test('what was written is there after SIGTERM and a new start', async () => {
     { length: 1000 },
     (_, index) => `cpu,host=h${index % 7} usage=${index},n=${index}i ${index + 1}000000000`,
   )
-  const written = await runBin(['write', '-H', first.url, '-d', 'demo', '--batch', '300', '--gzip', '-'], {
-    stdin: lines.join('\n'),
-  })
+  const written = await runBin(
+    ['write', '-H', first.url, '-d', 'demo', '--batch', '300', '--gzip', '--precision', 'ns', '-'],
+    {
+      stdin: lines.join('\n'),
+    },
+  )
   expect(written).toMatchObject({ exit: 0 })
   expect(written.stderr).toContain('wrote 1000 lines in 4 requests')
   expect(await stopServed(first)).toMatchObject({ exit: 0, stdout: '' })

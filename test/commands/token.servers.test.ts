@@ -248,11 +248,15 @@ test('all nodes refuse a revoked token at once, and the command names a node tha
   expect(await writeToAll(second)).toEqual([401, 401, 401])
 })
 
-test('a token that may only write imports a table with a warning, but cannot skip existing rows', async () => {
+test('a token that may only write imports a table only with --duplicates last, and cannot skip existing rows', async () => {
   writeFileSync(at('rooms.csv'), 'time,room,temp\n2025-05-01T08:00:00Z,hall,20.5\n')
   const token = await ok('token create importer --allow append:db')
   expect(await run('import -d db rooms.csv --skip-existing room', token)).toMatchObject({ exit: 5 })
   expect(await run('import -d db rooms.csv', token)).toMatchObject({
+    exit: 2,
+    stderr: expect.stringMatching(/this login may not read db.*--duplicates last/),
+  })
+  expect(await run('import -d db rooms.csv --duplicates last', token)).toMatchObject({
     exit: 0,
     stderr: expect.stringContaining('this login may not read db'),
   })

@@ -29,6 +29,8 @@ export interface ImportLinesCall {
   readonly schema: string
   readonly files: readonly LineFile[]
   readonly precision: string
+  /** Gets the start of a pipe before anything of it is written, and throws to refuse it. */
+  readonly checkStart?: ((path: string, start: string) => void) | undefined
   /** File for the progress of the import; null = keep none. */
   readonly statePath: string | null
   /** The command that continues after a stop. */
@@ -59,6 +61,7 @@ export async function runImportLines(flags: ImportLinesFlags, call: ImportLinesC
   const options = {
     files: call.files,
     precision: call.precision,
+    checkStart: call.checkStart,
     isCompressed: flags.gzip,
     jobCount: flags.jobs,
     limiter: flags.rate === undefined ? null : new RateLimiter(flags.rate),

@@ -43,9 +43,9 @@ const UNIT_OF_DIGITS: ReadonlyMap<number, 's' | 'ms' | 'u'> = new Map([
   [16, 'u'],
 ])
 
-/** The unit in which the first time of a file of line protocol is between 2001 and 2286; null when that is nanoseconds, or none. */
-export function coarseUnitOf(path: string): 's' | 'ms' | 'u' | null {
-  const lines = readStart(path).split('\n')
+/** The unit in which the first time in the start of line protocol is between 2001 and 2286; null when that is nanoseconds, or none. */
+export function coarseUnitOf(start: string): 's' | 'ms' | 'u' | null {
+  const lines = start.split('\n')
   // Only `export` writes this comment, and its times are always nanoseconds.
   if (lines.some((each) => each.startsWith('# POLICY-SETTINGS: '))) return null
   return coarseUnitOfLine(lines.find((each) => LINE.test(each)) ?? '')

@@ -24,6 +24,8 @@ export interface ImportLineFilesOptions {
   /** null = only read and count. */
   readonly target: Target | null
   readonly precision: string
+  /** Gets the start of a pipe before anything of it is written, and throws to refuse it. */
+  readonly checkStart?: ((path: string, start: string) => void) | undefined
   readonly isCompressed: boolean
   /** Files that are read at the same time. */
   readonly jobCount: number
@@ -57,6 +59,7 @@ export async function importLineFiles(options: ImportLineFilesOptions): Promise<
       ...options,
       pieces: input.pieces,
       isPipe: input.byteCount === null,
+      onFirstBody: (body) => input.byteCount === null && options.checkStart?.(path, body.toString('utf8', 0, 2 ** 16)),
       start: state.positionIn(path) ?? { ...context, byteCount: 0 },
       bodyBytes: BODY_BYTES[target?.kind ?? 'directory'],
       warn: (text) => options.progress.warn(`${path}: ${text}`),

@@ -19,11 +19,13 @@ import { type ExportContext, type ExportPart, ExportSections } from './export-se
 import { areAllTimed, countLines, LineCutter, withoutCarriageReturns } from './line-cutter.js'
 import { makePlace } from './make-place.js'
 import { isDrainedBy } from './open-input.js'
-import { checkOverwrites } from './overwritten-lines.js'
+import { checkOverwrites, OVERWRITE_HINT } from './overwritten-lines.js'
 
 export interface ImportLinesOptions {
   readonly pieces: AsyncIterable<Buffer>
   readonly isPipe?: boolean
+  /** Called before anything is written. */
+  readonly onFirstBody?: (body: Buffer) => void
   /** null = only read and count. */
   readonly target: Target | null
   readonly start: ImportPosition
@@ -71,7 +73,10 @@ export async function importLines(options: ImportLinesOptions): Promise<ImportTa
   for await (const body of cutBodies(skipBytes(options.pieces, start.byteCount), options)) {
     await settle()
     signal.throwIfAborted()
-    if (byteCount === 0) refuseReturns(body)
+    if (byteCount === 0) {
+      refuseReturns(body)
+      options.onFirstBody?.(body)
+    }
     const parts = [...sections.split(withoutCarriageReturns(body))]
     const lines = parts.reduce((sum, part) => sum + (part.kind === 'points' ? countLines(part.body) : 0), 0)
     await options.limiter?.take(lines, signal)
@@ -171,10 +176,11 @@ async function storeParts(
 
 async function storePoints(
   { database, retentionPolicy, body }: Extract<ExportPart, { kind: 'points' }>,
-  { target, precision, isCompressed, rejected, warn, signal }: ImportLinesOptions,
+  options: ImportLinesOptions,
 ): Promise<void> {
+  const { target, precision, isCompressed, rejected, signal } = options
   if (database === '') throw new ClientError('rejected', 'the file names no database for its points')
-  warnOfOverwrites(body, warn)
+  refuseOverwrites(body, options)
   if (target === null) return
   const place = { database, retentionPolicy, precision, isCompressed }
   const write = (bytes: Uint8Array) => retryBusy(() => target.write({ ...place, body: bytes }), signal)
@@ -187,13 +193,16 @@ async function storePoints(
       onRejected: ({ line, reason }) => rejected.add(line, reason),
     })
     rest = encodeRaw(swallowed.join('\n'))
-    warnOfOverwrites(rest, warn)
+    refuseOverwrites(rest, options)
   }
 }
 
-function warnOfOverwrites(body: Buffer, warn: (text: string) => void): void {
-  const warning = areAllTimed(body) ? null : checkOverwrites(splitLines(body.toString()))
-  if (warning !== null) warn(warning)
+function refuseOverwrites(body: Buffer, { areFailedStatementsSkipped, warn }: ImportLinesOptions): void {
+  const loss = areAllTimed(body) ? null : checkOverwrites(splitLines(body.toString()))
+  if (loss === null) return
+  // `influx -import` writes such lines.
+  if (!areFailedStatementsSkipped) throw new ClientError('rejected', loss, { hint: OVERWRITE_HINT })
+  warn(`${loss}; ${OVERWRITE_HINT}`)
 }
 
 /** Null when the target takes all. */

@@ -12,9 +12,11 @@ import type { RateLimiter } from '../rate-limiter.js'
 import { rejectRows } from '../reject-rows.js'
 import type { RejectedLines } from '../rejected-lines.js'
 import type { ImportState } from './import-state.js'
+import { LAST } from './repeats/losses.js'
 import { planRows, type RepeatWishes } from './repeats/plan-rows.js'
 import type { RowFates } from './repeats/row-fates.js'
 import { splitByType } from './split-by-type.js'
+import { TableFault } from './table/cell.js'
 import { DamagedFiles } from './table/damaged-files.js'
 import { openTables, type ReadingWishes, type TableFile, type TablePlace } from './table/open-tables.js'
 import type { PointTable } from './table/point-table.js'
@@ -89,19 +91,25 @@ export async function importTables(options: ImportTablesOptions): Promise<TableT
   }
 }
 
-/** null for a login that may only write. */
+/** null for a login that may only write. Throws `TableFault` if such a login would have to compare values. */
 async function readablePlace(
   place: TablePlace,
-  { keyColumn, progress }: ImportTablesOptions,
+  { keyColumn, duplicates, progress }: ImportTablesOptions,
 ): Promise<TablePlace | null> {
   try {
     await runStatement(place.target, `SHOW RETENTION POLICIES ON ${quoteName(place.database)}`)
   } catch (error) {
     // The next query reports every other failure.
-    if (!(error instanceof ClientError) || error.kind !== 'denied' || error.status === 401 || keyColumn !== '')
-      return place
+    const isWriter = error instanceof ClientError && error.kind === 'denied' && error.status !== 401
+    if (!isWriter || error.message.includes('create admin user') || keyColumn !== '') return place
+    if (duplicates !== 'last') {
+      throw new TableFault(
+        `this login may not read ${place.database}, so the import cannot check whether it would change stored values; use a login that may also read, or add ${LAST} to replace them`,
+        { answers: [LAST], cause: error },
+      )
+    }
     progress.warn(
-      `this login may not read ${place.database}, so the import cannot see its tags and types, or whether rows replace other points; --tags must name every column that identifies a sensor`,
+      `this login may not read ${place.database}, so the import cannot see its tags and types; --tags must name every column that identifies a sensor`,
     )
     return null
   }

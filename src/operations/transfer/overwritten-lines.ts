@@ -1,6 +1,10 @@
 /** Lines without a timestamp get the time of their request. Within one series, they overwrite each other's fields. Pure. */
 
-/** The warning for the lines of one request; null when no value is overwritten. */
+const FIELD = /^[^ =]+=(?:[-+]?[\d.]+(?:e[-+]?\d+|i|u)?|t|f|true|false)$/i
+
+export const OVERWRITE_HINT = 'add timestamps, or send each line by itself with "hyperbyte write --batch 1"'
+
+/** Says what the lines of one request lose; null when no value is overwritten. */
 export function checkOverwrites(lines: readonly string[]): string | null {
   const written = new Set<string>()
   let count = 0
@@ -11,7 +15,7 @@ export function checkOverwrites(lines: readonly string[]): string | null {
   }
   if (count === 0) return null
   const subject = count === 1 ? '1 line without a timestamp overwrites' : `${count} lines without a timestamp overwrite`
-  return `${subject} earlier values of the same series in one request; add timestamps, or use "hyperbyte write --batch 1"`
+  return `${subject} earlier values of the same series in one request`
 }
 
 /** A key of series and field for each value of the line; none when the line has a timestamp. */
@@ -22,8 +26,9 @@ function untimedKeysOf(line: string): string[] {
   const fields = masked
     .slice(series.length)
     .trimStart()
-    .replace(/="[^"]*"/g, '=')
-  if (fields.includes(' ') || !fields.includes('=')) return []
+    .replace(/="[^"]*"/g, '=0')
+  // The server refuses a line with an invalid value, so that line overwrites nothing.
+  if (!fields.split(',').every((field) => FIELD.test(field))) return []
   const [measurement, ...tags] = series.split(',')
   const seriesKey = [measurement, ...tags.sort()].join()
   return fields.split(',').map((field) => `${seriesKey} ${field.split('=', 1)[0]}`)

@@ -45,7 +45,7 @@ beforeAll(async () => {
   server = await serveBin(['--data-dir', path.join(folder, 'data')])
   url = new URL(server.url)
   await runBin(['db', 'create', 'telegraf', '-H', url.href])
-  await runBin(['write', '-H', url.href, '-d', 'telegraf', '-'], { stdin: POINTS })
+  await runBin(['write', '-H', url.href, '-d', 'telegraf', '--precision', 'ns', '-'], { stdin: POINTS })
 })
 
 afterAll(async () => {

@@ -76,7 +76,7 @@ test('a number that keeps two tables apart is asked about, and the target answer
   const { exit, hint } = await place.run('a.csv')
   expect([exit, await place.points()]).toEqual([2, []])
   await place.follow(hint)
-  expect((await place.run('b.csv')).exit).toBe(0)
+  expect((await place.run('b.csv --duplicates last')).exit).toBe(0)
   expect(await place.points()).toEqual([`p,id=1 v=5 ${A}`, `p,id=2 v=6.5 ${B}`])
 })
 

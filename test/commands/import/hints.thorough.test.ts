@@ -70,7 +70,7 @@ const CASES: readonly Case[] = [
   },
   { what: 'two columns with times', files: csv(`in,out\n${ISO_A},${ISO_B}\n`), points: [`m out="${ISO_B}" ${A}`] },
   { what: 'seconds under another name', files: csv(`v,seen\n1,${A / 10n ** 9n}\n`), points: [`m v=1i ${A}`] },
-  { what: 'periods', files: csv('Span,v\n01.05.2025 08:00 - 01.05.2025 09:00,1\n'), points: [`m v=1i ${A}`] },
+  { what: 'periods', files: csv('Span,v\n2025.05.01 08:00 - 2025.05.01 09:00,1\n'), points: [`m v=1i ${A}`] },
   {
     what: 'periods that look like offsets',
     files: csv('time,v\n2025-05-01 07:00-08:00,\n2025-05-01 08:00-09:00,1\n2025-05-01 09:00-10:00,2\n'),

@@ -125,7 +125,7 @@ test('--duplicates keep warns when its series have points in its time range', as
 })
 
 test('a resumed import moves rows as the first run would have', async () => {
-  const place = await open({ 'a.csv': table('v', [[0, 1]]), 'b.csv': `${table('v', [[0, 2]])}never,3\n` })
+  const place = await open({ 'a.csv': table('v', [[0, 1]]), 'b.csv': `${table('v', [[0, 2]])},3\n` })
   const words = 'a.csv b.csv -m m --duplicates keep --resume'
   expect(await place.run(`${words} --max-errors 0`)).toMatchObject({ exit: 1 })
   expect(existsSync(join(place.folder, 'a.csv.import-state'))).toBe(true)

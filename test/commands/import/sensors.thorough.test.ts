@@ -180,7 +180,7 @@ test('the target accepts the --map that a warning advises for a stored string', 
 test('a column in another case is compared with the stored points too', async () => {
   const place = await open({ 'old.csv': log(...SHED), 'new.csv': table('Room,temp,time', HALL) })
   await place.run('old.csv -m m')
-  expect(await place.run('new.csv -m m')).toMatchObject({ exit: 2, stderr: expect.stringContaining('--tags Room') })
+  expect(await place.run('new.csv -m m')).toMatchObject({ exit: 2, stderr: expect.stringContaining('Room "hall"') })
   expect(await place.points()).toEqual(STORED)
 })
 
@@ -194,7 +194,7 @@ test('a history fits the measurement that 0.7.0 made, and says how to go on', as
   const { exit, stderr } = await place.run('later/m.csv')
   expect(exit).toBe(0)
   expect(stderr).toMatch(/entity_id is a field in the target.*new --measurement\n.*state is a string in the target/)
-  expect(await place.run('shed/m.csv')).toMatchObject({ exit: 2, stderr: expect.stringContaining('--tags entity_id') })
+  expect(await place.run('shed/m.csv')).toMatchObject({ exit: 2, stderr: expect.stringContaining('entity_id "shed"') })
   expect(await place.points()).toEqual([`m entity_id="hall",state="20.5" ${T8}`, `m entity_id="hall",state="21" ${T9}`])
   for (const flags of ['--tags entity_id', ''])
     expect(await place.run(`shed/m.csv ${flags}`)).toMatchObject({
@@ -212,7 +212,7 @@ const OTHERS = {
   'fixed.csv': log(['shed', 6, 9]),
 }
 
-test.each(['new.csv', 'new.jsonl', 'new.parquet', 'new.csv --resume', 'new.csv --dedup-column temp'])(
+test.each(['new.csv', 'typed.csv', 'new.jsonl', 'new.parquet', 'new.csv --resume', 'new.csv --dedup-column temp'])(
   'the points of another sensor stop "%s" before it writes',
   async (words) => {
     const parquet = selectParquet(`SELECT 'hall' AS room, 21.5::DOUBLE AS "temp", TIMESTAMPTZ '${iso(9)}' AS "time"`)
@@ -220,17 +220,17 @@ test.each(['new.csv', 'new.jsonl', 'new.parquet', 'new.csv --resume', 'new.csv -
     await place.run('old.csv -m m')
     const { exit, stderr } = await place.run(`${words} -m m`)
     expect(stderr).toContain(`the row with room "hall" at ${iso(9)} would replace a point of m that has "shed"`)
-    expect(stderr).toMatch(/--tags room and a new --measurement.* add --duplicates last/)
+    expect(stderr).toMatch(/--tags COLUMN and a new --measurement.* add --duplicates last/)
     expect({ exit, points: await place.points() }).toEqual({ exit: 2, points: STORED })
   },
 )
 
 test.each([
   ['old.csv', STORED[1]],
-  ['fixed.csv', `m room="shed",temp=6 ${T9}`],
+  ['fixed.csv --duplicates last', `m room="shed",temp=6 ${T9}`],
   ['new.csv --duplicates last', `m room="hall",temp=21 ${T9}`],
   ['new.csv --tags room', `m,room=hall temp=21 ${T9}`],
-  ['typed.csv', `m room="hall",temp=21 ${T9}`],
+  ['typed.csv --duplicates last', `m room="hall",temp=21 ${T9}`],
 ])('"%s" is written over stored points', async (words, point) => {
   const place = await open(OTHERS)
   await place.run('old.csv -m m')
@@ -238,7 +238,7 @@ test.each([
   expect(await place.points()).toContain(point)
 })
 
-test('only points of the same series are compared, and a corrected time or reading is no other sensor', async () => {
+test('only points of the same series are compared', async () => {
   const file = (site: string, room: string, seen: string) => `site,room,seen,time\n${site},${room},${seen},${iso(8)}\n`
   const place = await open({
     'a.csv': file('x', 'hall', '2025-01-01'),
@@ -249,7 +249,7 @@ test('only points of the same series are compared, and a corrected time or readi
   const exits: number[] = []
   for (const words of ['a.csv --tags site', 'b.csv', 'c.csv', 'd.csv'])
     exits.push((await place.run(`${words} -m m`)).exit)
-  expect(exits).toEqual([0, 0, 0, 2])
+  expect(exits).toEqual([0, 0, 2, 2])
 })
 
 /** A row for each label, from 08:00 on. */
@@ -284,7 +284,6 @@ test.each([
 })
 
 test.each([
-  ['room', '101 101', '101 101'],
   ['room', '20.5 21.5', '21.5 22.5'],
   ['humidity', '40', '41'],
   ['humidity', '40 40 41 41', '41 41 42 42'],
@@ -294,16 +293,17 @@ test.each([
   ['errors', '0 9 0', '0 0 0'],
   ['watts', '9001 9500 9900', '0 0 0'],
   ['version', '1 1', '2 2'],
-])('in the column %s, the stored numbers %s are corrected to %s', async (column, stored, own) => {
+])('in the column %s, the stored numbers %s need a flag to become %s', async (column, stored, own) => {
   const place = await open({ 'old.csv': labelled(column, stored, 4.5), 'new.csv': labelled(column, own, 20.5) })
   await place.run('old.csv -m m')
-  expect(await place.run('new.csv -m m')).toMatchObject(QUIET)
+  expect((await place.run('new.csv -m m')).exit).toBe(2)
+  expect(await place.run('new.csv -m m --duplicates last')).toMatchObject(QUIET)
   const fresh = await open({ 'm.csv': labelled(column, own, 20.5) })
   await fresh.run('m.csv')
   expect(await place.points()).toEqual(await fresh.points())
 })
 
-test('numbers in JSON strings tell sensors apart, and the only field of a table does not', async () => {
+test('JSON is compared too', async () => {
   const json = (row: object) => [8, 9].map((hour) => JSON.stringify({ time: iso(hour), ...row })).join('\n')
   const place = await open({
     'a.jsonl': json({ boiler: '1', temp: 60 }),
@@ -312,7 +312,7 @@ test('numbers in JSON strings tell sensors apart, and the only field of a table 
   })
   const exits: number[] = []
   for (const name of ['a', 'b', 'c']) exits.push((await place.run(`${name}.jsonl -m m`)).exit)
-  expect(exits).toEqual([0, 2, 0])
+  expect(exits).toEqual([0, 2, 2])
 })
 
 test('the guessed tags of a pivoted Flux answer do not turn the comparison off', async () => {
@@ -320,7 +320,7 @@ test('the guessed tags of a pivoted Flux answer do not turn the comparison off',
     `,result,table,_time,_measurement,site,meter_id,kwh\n,_result,0,${iso(8)},m,x,${id},1.5\n`
   const place = await open({ 'a.csv': answer(1), 'b.csv': answer(2) })
   await place.run('a.csv')
-  expect(await place.run('b.csv')).toMatchObject({ exit: 2, stderr: expect.stringContaining('--tags site,meter_id') })
+  expect(await place.run('b.csv')).toMatchObject({ exit: 2, stderr: expect.stringContaining('--tags site,COLUMN') })
   expect(await place.points()).toEqual([`m,site=x kwh=1.5,meter_id=1 ${T8}`])
 })
 
@@ -330,7 +330,9 @@ test.each(['--tags site', '--map site=tag:site'])('%s does not let one sensor re
   await place.run(`a.csv -m m ${flags}`)
   const { exit, stderr } = await place.run(`b.csv -m m ${flags}`)
   expect({ exit, points: await place.points() }).toEqual({ exit: 2, points: [`m,site=x sensor=1i,temp=1.5 ${T8}`] })
-  expect(await place.run(`a.csv b.csv -m n ${/--tags \S+/.exec(stderr)}`)).toMatchObject(QUIET)
+  expect(
+    await place.run(`a.csv b.csv -m n ${/--tags \S+/.exec(stderr)![0].replace('COLUMN', 'sensor')}`),
+  ).toMatchObject(QUIET)
   expect((await place.points()).slice(1)).toEqual([1, 2].map((id) => `n,sensor=${id},site=x temp=${id}.5 ${T8}`))
 })
 

@@ -94,7 +94,7 @@ test('a column of a Parquet file is not dropped whole either', async () => {
 })
 
 test('the strings of 0.7.0 stay strings, and the warning names a flag that stores numbers', async () => {
-  const place = await open({ 'old.lp': `m Used="1 MiB" ${A}\n`, 'm.csv': PANEL })
+  const place = await open({ 'old.lp': `m Used="980 MiB" ${A}\n`, 'm.csv': PANEL })
   await place.run('old.lp')
   const [flag] = /--map Used=\S+/.exec((await place.run('m.csv')).stderr)!
   expect((await place.run(`m.csv ${flag} --map Sent=field:Sent:b/s`)).exit).toBe(0)

@@ -111,7 +111,7 @@ test.each<[what: string, files: () => Files, words: string, points: string[]]>([
   [
     'formulas that keep digits',
     () => ({ 'm.csv': 'D;T;EAN;Zip;Note;v\n01.05.2025;08:00:00;="871000000000000009";"=""0123""";"=""x""";0,5\n' }),
-    'm.csv --timestamp-column D,T --tags EAN',
+    'm.csv --timestamp-column D,T --timestamp-format dmy --tags EAN',
     [`m,EAN=871000000000000009 Note="=\\"x\\"",Zip="0123",v=0.5 ${A}`],
   ],
   [

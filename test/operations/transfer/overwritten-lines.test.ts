@@ -17,6 +17,7 @@ test.each([
   ['m v=1 1 ', 'm v=1 -2 '],
   ['m s="a,v=1"', 'm v=2'],
   ['bad', 'bad'],
+  ['m v=', 'm v='],
 ])('%j is not overwritten by %j', (first, second) => {
   expect(checkOverwrites([first, second])).toBeNull()
 })

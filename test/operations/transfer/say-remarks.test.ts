@@ -54,10 +54,7 @@ test('one remark about several files is one line', async () => {
 
 test('only plain texts that repeat are suggested as tags', async () => {
   const warningOf = async (hostOf: (row: number) => string) => {
-    const rows = Array.from(
-      { length: 20 },
-      (_, row) => `${1_700_000_000 + Math.min(row, 18)},${row === 5 ? 'defekt' : row},${hostOf(row)}`,
-    )
+    const rows = Array.from({ length: 20 }, (_, row) => `${1_700_000_000 + Math.min(row, 18)},${row},${hostOf(row)}`)
     return (await warningsOf([`time,v,host\n${rows.join('\n')}\n`])).at(-1)
   }
   expect(await warningOf((row) => `h${row % 2}`)).toMatch(/^1 of 20 rows .*\. --tags host may keep them apart;/)

@@ -16,11 +16,11 @@ import { Losses } from './losses.js'
 import { RowFates } from './row-fates.js'
 import { RowSorter, type SortedRow, TARGET } from './row-sorter.js'
 import { isInDoubt, SeriesSpans } from './series-spans.js'
-import { StoredLabels } from './stored-labels.js'
+import { StoredValues } from './stored-values.js'
 import { readHashes, ValueHashes } from './value-hashes.js'
 
 export interface RepeatWishes {
-  /** `check`: stop when many rows would be lost, and warn of a few. */
+  /** `check`: stop when a value would be lost. */
   readonly duplicates: 'check' | 'keep' | 'last'
   /** The column of `--skip-existing`; '' = none. */
   readonly keyColumn: string
@@ -34,12 +34,12 @@ export interface PlanRowsOptions extends RepeatWishes {
   readonly signal: AbortSignal
 }
 
-/** Throws `TableFault` when rows would replace each other, or the stored points of something else. */
+/** Throws `TableFault` when rows would replace each other, or change a stored value. */
 export async function planRows(tables: readonly PointTable[], options: PlanRowsOptions): Promise<RowFates> {
   const { duplicates, keyColumn, reading, place, signal } = options
   const keepsAll = duplicates === 'keep'
   const stored =
-    duplicates !== 'last' && place !== null ? await StoredLabels.open(tables, place, signal, keepsAll) : null
+    duplicates !== 'last' && place !== null ? await StoredValues.open(tables, place, signal, keepsAll) : null
   const areWrittenAsRead = !keepsAll && keyColumn === '' && reading.dedupColumn === ''
   const fates = await planRepeats(tables, options, areWrittenAsRead ? stored : null)
   if (stored !== null && !areWrittenAsRead) {
@@ -47,7 +47,7 @@ export async function planRows(tables: readonly PointTable[], options: PlanRowsO
       stored.add(fates.apply(batch, { file, row }), file, fates.movedRows(batch, { file, row })),
     )
   }
-  await stored?.finish()
+  await stored?.compare()
   return fates
 }
 
@@ -55,7 +55,7 @@ export async function planRows(tables: readonly PointTable[], options: PlanRowsO
 async function planRepeats(
   tables: readonly PointTable[],
   options: PlanRowsOptions,
-  stored: StoredLabels | null,
+  stored: StoredValues | null,
 ): Promise<RowFates> {
   const { duplicates, keyColumn, reading, place, signal, progress } = options
   const key = keyColumn === '' ? null : keyNameOf(tables, keyColumn)

@@ -9,7 +9,6 @@ const THING =
   /^(?:sensor|device|room|station|node|channel|site|host|machine|zone|location|probe|meter|name|raum|gerät|zähler)(?:id)?$/
 /** `no` alone is nitric oxide. */
 const IDENTIFIER = /(?:^| )(?:id|nr|serial|sn|address|addr|ip)$| (?:no|num|number)$|^(?:id|n[uú]m[eé]ro) |nummer$/
-const REVISION = /(?:^| )(?:version|revision|rev|updated|modified|exported|generated)(?: |$)/
 
 export function areFewForTag(differentCount: number, rowCount: number): boolean {
   return differentCount <= Math.min(TAG_VALUES_MAX, Math.max(TAG_VALUES_FEW, rowCount / 2))
@@ -19,16 +18,6 @@ export function areFewForTag(differentCount: number, rowCount: number): boolean 
 export function isIdentifierName(name: string): boolean {
   const words = wordsOf(name)
   return THING.test(words) || IDENTIFIER.test(words)
-}
-
-/** True for `version` and `exported_at`, which a corrected file changes in all rows. */
-export function isRevisionName(name: string): boolean {
-  return REVISION.test(wordsOf(name))
-}
-
-/** A whole number, or a dotted one such as an IPv4 or KNX address. */
-export function isCode(text: string): boolean {
-  return /^(?:\d+|\d{1,3}(?:\.\d{1,3}){2,})$/.test(text)
 }
 
 function wordsOf(name: string): string {

@@ -34,6 +34,9 @@ const CLOCK = `(?:time|clock|zeit|uhrzeit|tijd|${HOUR})`
 const BEGIN = '(?:start|begin|beginn|from|von|ab|de)'
 /** `Uhrzeit`, `START TIME`, `Uhrzeit von`, `von`. */
 const CLOCK_NAMES = new RegExp(`^(?:${CLOCK}|${BEGIN}|${BEGIN}[ _-]?${CLOCK}|${CLOCK}[ _-]?${BEGIN})$`, 'i')
+const START_NAMES = /(?<![a-z])(?:start|begin|beginn|from|von)(?![a-z])/
+const END_NAMES = /(?<![a-z])(?:end|ende|stop|to|bis)(?![a-z])/
+const MAY_BE_TIME = /\d[-/. ]\w+[-/. ]\d|\d:\d|\d{8}/
 const HOUR_NAMES = new RegExp(`^(?:stunde|std|uur|${HOUR})$`, 'i')
 
 /** `rows`: the first rows, for columns whose names tell nothing. `tagKeys`: tags of the target's measurement. */
@@ -120,27 +123,48 @@ function findTimes(
   const shapes = new Map(free.map((index) => [index, shapeOf(rows.map((row) => row[index]))]))
   const having = (...wanted: TimeShape[]): number[] =>
     free.filter((index) => wanted.includes(shapes.get(index) as TimeShape))
-  const clocks = free
-    .filter((index) =>
-      shapes.get(index) === 'clock'
-        ? CLOCK_NAMES.test(lower[index])
-        : HOUR_NAMES.test(lower[index]) && rows.every((row) => isHour(row[index])),
-    )
-    .slice(0, 1)
+  const cellsOf = (index: number): Cell[] => rows.map((row) => row[index]).filter((cell) => cell !== null)
+  const isClockOf = (day: number, index: number): boolean =>
+    shapes.get(index) === 'clock'
+      ? CLOCK_NAMES.test(lower[index]) || (index === day + 1 && risesWithinDays(rows, day))
+      : HOUR_NAMES.test(lower[index]) && rows.every((row) => isHour(row[index]))
+  const withClock = (day: number): number[] => [day, ...free.filter((index) => isClockOf(day, index)).slice(0, 1)]
+  const [whole, days] = [having('both'), having('date')]
   const named = TIMESTAMP_NAMES.map((name) => free.find((index) => lower[index] === name)).find(
-    (index) => index !== undefined,
+    (index) => index !== undefined && (cellsOf(index).length > 0 || whole.length === 0),
   )
-  if (named === undefined) {
-    // A first column without a name is the index that pandas writes.
-    if (free[0] === 0 && names[0] === 'column0') return [0]
-    const whole = having('both')
-    if (whole.length === 1) return whole
-    const days = having('date')
-    if (whole.length > 0 || days.length !== 1) return []
-    return [...days, ...clocks]
+  if (named !== undefined) {
+    if (shapes.get(named) === 'clock') return [...days.slice(0, 1), named]
+    return shapes.get(named) === 'date' ? withClock(named) : [named]
   }
-  if (shapes.get(named) === 'clock') return [...having('date').slice(0, 1), named]
-  return shapes.get(named) === 'date' ? [named, ...clocks] : [named]
+  // A first column without a name is the index that pandas writes, unless only another column has times.
+  const isIndex = free[0] === 0 && names[0] === 'column0'
+  if (isIndex && cellsOf(0).some((cell) => MAY_BE_TIME.test(String(cell))))
+    return shapes.get(0) === 'date' ? withClock(0) : [0]
+  if (whole.length === 1) return whole
+  // A period gets its start.
+  if (whole.length === 2 && START_NAMES.test(lower[whole[0]]) && END_NAMES.test(lower[whole[1]])) return [whole[0]]
+  if (whole.length === 0 && days.length === 1) return withClock(days[0])
+  if (isIndex) return [0]
+  const counts = free.filter((index) => cellsOf(index).length > 0 && cellsOf(index).every(isUnixTime))
+  const isOnly = whole.length + days.length === 0 && counts.length === 1
+  return isOnly && isTimeWithUnit(names[counts[0]]) ? counts : []
+}
+
+/** Whether the column after the dates is their time of day, whatever its name. Durations would not rise row by row. */
+function risesWithinDays(rows: readonly (readonly Cell[])[], day: number): boolean {
+  const clockOf = (row: readonly Cell[]): bigint => parseTime(String(row[day + 1]))?.clockNs ?? 0n
+  const pairs = rows.slice(1).flatMap((row, at) => (row[day] === rows[at][day] ? clockOf(row) > clockOf(rows[at]) : []))
+  return pairs.length >= 10 && !pairs.includes(false)
+}
+
+/** True for `Time (sec)` and `Timestamp(UTC)`. */
+function isTimeWithUnit(name: string): boolean {
+  return TIMESTAMP_NAMES.includes(/^(.*?)\s*[[(]/.exec(name)?.[1].toLowerCase() ?? '')
+}
+
+function isUnixTime(cell: Cell): boolean {
+  return /^\s*[12]\d{9,18}(?:\.\d+)?\s*$/.test(String(cell))
 }
 
 /** Flags that name a column with times, for a user whose time column is missing or unreadable. `taken`: that column. */
@@ -151,19 +175,27 @@ export function timeFlagsOf(
 ): string[] {
   const columns = names.map((name, index) => {
     const texts = rows.flatMap((row) => (row[index] === null ? [] : startOfPeriod(String(row[index]))))
-    const isCount = texts.length > 0 && texts.every((text) => /^\s*[12]\d{9,18}(?:\.\d+)?\s*$/.test(text))
+    const isCount = texts.length > 0 && texts.every(isUnixTime)
     const isDay = texts.every((text) => (parseTime(text)?.clockNs ?? 0n) === 0n)
-    const isDigitClock = CLOCK_NAMES.test(name) && texts.every((text) => /^\s*\d{1,4}\s*$/.test(text))
+    if (areDigitDays(rows, index)) return { name, shape: 'date', isCount, isDay }
+    const isDigitClock =
+      (CLOCK_NAMES.test(name) || (areDigitDays(rows, index - 1) && texts[0]?.length === 4)) &&
+      texts.every((text) => /^\s*\d{1,4}\s*$/.test(text))
     return { name, shape: isDigitClock ? 'clock' : shapeOf(texts), isCount, isDay }
   })
   const clock = columns.find(({ shape }) => shape === 'clock')
   const dates = columns
     .filter(({ shape }) => shape === 'date' || shape === 'both')
     .flatMap(({ name, isDay }) => (isDay && clock !== undefined ? [`${name},${clock.name}`, name] : [name]))
-  return [...dates, ...columns.filter(({ isCount }) => isCount).map(({ name }) => name)]
+  const counts = columns.filter(({ isCount }) => isCount).map(({ name }) => name)
+  return [...new Set([...dates, ...names.filter(isTimeWithUnit), ...counts])]
     .filter((choice) => choice !== taken.join(','))
     .slice(0, 3)
     .map((choice) => `--timestamp-column ${quoteForShell(choice)}`)
+}
+
+function areDigitDays(rows: readonly (readonly Cell[])[], index: number): boolean {
+  return rows.length > 0 && rows.every((row) => /^(?:19|20)\d\d[01]\d[0-3]\d$/.test(String(row[index])))
 }
 
 /** The columns that flags name. */

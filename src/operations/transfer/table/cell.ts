@@ -22,6 +22,8 @@ export type Cell = string | number | bigint | boolean | null
 export type Role =
   /** `auto`: the unit is derived from the numbers. */
   | { readonly kind: 'time'; readonly unit: TimeUnit }
+  /** Its cells count the milliseconds (3 digits) or microseconds (6) of the time. */
+  | { readonly kind: 'fraction'; readonly digitCount: number }
   | { readonly kind: 'tag'; readonly key: string }
   /** `type` null: the cells decide. */
   /** `unit`: the user has named the scale for cells that have units. */

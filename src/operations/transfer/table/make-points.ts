@@ -11,7 +11,7 @@ import {
 import type { Cell } from './cell.js'
 import { exact } from './fields/decide-scale.js'
 import type { FieldDecision } from './fields/field-types.js'
-import type { RowLayout } from './row-layout.js'
+import { type RowLayout, tagValueOf } from './row-layout.js'
 import type { SeenHour } from './values/local-clock.js'
 import { isNoValue, isUnavailable, readBoolean, readFloat, readInteger } from './values/read-number.js'
 import { splitQuantity } from './values/units.js'
@@ -74,7 +74,8 @@ function seriesOf(
       continue
     }
     let key = ''
-    for (const index of indexes) key += `${cells[index] ?? ''}\0`
+    for (const tag of tags) key += `${tagValueOf(cells[tag.index], tag)}\0`
+    if (tagList !== -1) key += cells[tagList] ?? ''
     let number = numbers.get(key)
     if (number === undefined) {
       number = series.length
@@ -93,7 +94,7 @@ function haveSameCells(a: readonly Cell[], b: readonly Cell[], indexes: readonly
 
 function tagSetOf(cells: readonly Cell[], tags: RowLayout['tags'], tagList: number): TagSet {
   const set = new Map(tagList === -1 ? [] : splitTags(String(cells[tagList] ?? '')))
-  for (const { index, key } of tags) set.set(key, String(cells[index] ?? ''))
+  for (const tag of tags) set.set(tag.key, tagValueOf(cells[tag.index], tag))
   return [...set].filter(([, value]) => value !== '')
 }
 

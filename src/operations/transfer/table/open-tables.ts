@@ -25,7 +25,7 @@ import { JsonSource } from './sources/json-source.js'
 import { SheetSource } from './sources/sheet-source.js'
 import { isShellOutput, ShellSource } from './sources/shell-source.js'
 import { TextTable } from './text-table.js'
-import type { TimeWishes } from './values/decide-time.js'
+import { type TimeWishes, UTC_ASSUMED } from './values/decide-time.js'
 import { markTestOf } from './values/missing-marks.js'
 
 export const TABLE_FORMATS = ['csv', 'jsonl', 'parquet', 'xlsx'] as const
@@ -102,8 +102,23 @@ export async function openTables(
     existing.set(measurement, await typesIn(place!, measurement))
   }
   for (const table of tables) await naming(table.path, async () => table.decide(survey, existing))
+  if (wishes.influxWrite === undefined) requireZone(tables)
   if (wishes.headingLine !== null) requireLikeHeadings(tables)
   return tables
+}
+
+/** A logger's clock usually shows local time. Only on a machine in UTC do both readings agree. */
+function requireZone(tables: readonly PointTable[]): void {
+  const table = tables.find(({ remarks }) => remarks.includes(UTC_ASSUMED))
+  const year = new Date().getFullYear()
+  if (table === undefined || [0, 6].every((month) => new Date(year, month).getTimezoneOffset() === 0)) return
+  const answers = [new Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'ZONE', 'UTC'].map(
+    (zone) => `--timezone ${zone}`,
+  )
+  throw new TableFault(
+    `${table.path}: its times have no zone, and this machine is not in UTC; add ${answers.join(' or ')}`,
+    { answers },
+  )
 }
 
 /** One line number serves all files. In a file with a longer or shorter title, it would name a title or the units. */

@@ -38,8 +38,6 @@ export interface PointTable {
   readonly isLocal: boolean
   /** The file is of a data directory: a repeated point in it was written twice, and only one value counts. */
   readonly isDataFile: boolean
-  /** The file itself says which columns are tags. Known after `survey`. */
-  readonly areTagsStated: boolean
   /** What the user may not expect, known before anything is written. Complete after `decide`. */
   readonly remarks: readonly string[]
   /** Complete after `read`. */

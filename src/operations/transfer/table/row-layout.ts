@@ -2,7 +2,7 @@
 
 import { quoteForShell } from '../../../engine/client.js'
 import type { FieldType } from '../../../engine/index.js'
-import { type Heading, type Role, TableFault, type TimeUnit } from './cell.js'
+import { type Cell, type Heading, type Role, TableFault, type TimeUnit } from './cell.js'
 
 export interface RowLayout {
   /** The column of the time, or those of its parts; empty when these rows have no time. */
@@ -15,8 +15,17 @@ export interface RowLayout {
   readonly tagList: number
   /** Column that names the field of the value in `fieldValue`; -1 = none. */
   readonly fieldName: number
-  readonly tags: readonly { readonly index: number; readonly key: string }[]
+  /** The column that counts the fraction of the second; null = none. */
+  readonly fraction: { readonly index: number; readonly digitCount: number } | null
+  readonly tags: readonly TagPlace[]
   readonly fields: readonly FieldPlace[]
+}
+
+export interface TagPlace {
+  readonly index: number
+  readonly key: string
+  /** The file says that the column is a tag, as an export does, so spaces around a value belong to it. */
+  readonly isStated: boolean
 }
 
 export interface FieldPlace {
@@ -30,10 +39,10 @@ export interface FieldPlace {
 
 export function layOut({ names, roles: said }: Heading, roles: readonly Role[]): RowLayout {
   const indexOf = (kind: Role['kind']): number => roles.findIndex((role) => role.kind === kind)
-  const tags: { index: number; key: string }[] = []
+  const tags: TagPlace[] = []
   const fields: FieldPlace[] = []
   for (const [index, role] of roles.entries()) {
-    if (role.kind === 'tag') tags.push({ index, key: role.key })
+    if (role.kind === 'tag') tags.push({ index, key: role.key, isStated: said[index]?.kind === 'tag' })
     if (role.kind === 'field') fields.push({ index, name: role.name, type: role.type, unit: role.unit })
     if (role.kind === 'fieldValue') fields.push({ index, name: '', type: role.type })
   }
@@ -54,7 +63,9 @@ export function layOut({ names, roles: said }: Heading, roles: readonly Role[]):
     names,
   )
   const time = roles.find((role) => role.kind === 'time')
+  const fraction = roles.find((role) => role.kind === 'fraction')
   return {
+    fraction: fraction === undefined ? null : { index: indexOf('fraction'), digitCount: fraction.digitCount },
     timeUnit: time?.unit ?? 'auto',
     times: roles.flatMap(({ kind }, index) => (kind === 'time' ? [index] : [])),
     measurement: indexOf('measurement'),
@@ -65,6 +76,11 @@ export function layOut({ names, roles: said }: Heading, roles: readonly Role[]):
   }
 }
 
+export function tagValueOf(cell: Cell, { isStated }: TagPlace): string {
+  const value = String(cell ?? '')
+  return isStated ? value : value.trim()
+}
+
 function refuseTwice(wanted: readonly string[], what: string, names: readonly string[]): void {
   const twice = wanted.find((name, index) => wanted.indexOf(name) !== index)
   if (twice === undefined) return
@@ -72,6 +88,10 @@ function refuseTwice(wanted: readonly string[], what: string, names: readonly st
   const advice = isOneName
     ? `; the second is ${twice}_1 here: --map ${twice}_1=${what}:NAME. If these are not the names of the columns, --header-line N says where they are`
     : ''
-  const answers = isOneName ? [`--map ${quoteForShell(`${twice}_1=${what}:${twice}_1`)}`] : []
+  const later = names
+    .filter((name) => name === twice)
+    .map((name, at) => `${name}_${at}`)
+    .slice(1)
+  const answers = isOneName ? [later.map((name) => `--map ${quoteForShell(`${name}=${what}:${name}`)}`).join(' ')] : []
   throw new TableFault(`two columns are the ${what} ${twice}${advice}`, { answers })
 }

@@ -14,6 +14,7 @@ import {
   timeFlagsOf,
 } from './assign-roles.js'
 import { checkColumnCount, type Heading, type Role, type RowBlock, TableFault, type TimeUnit } from './cell.js'
+import { withFraction } from './fraction-column.js'
 import { type FieldPlace, layOut, type RowLayout } from './row-layout.js'
 import type { TimeWishes } from './values/decide-time.js'
 import { zoneInName, zoneOfPerformanceLog } from './values/parse-zone.js'
@@ -53,8 +54,6 @@ export class TableColumns {
   #layout: { readonly heading: Heading; readonly layout: RowLayout; readonly zone: string } | null = null
   /** Unit of times, when the file itself tells it. */
   timeUnit: TimeUnit = 'auto'
-  /** The file itself says which columns are tags, in all headings so far. */
-  areTagsStated = true
   readonly remarks = new Set<string>()
 
   constructor(options: TableColumnsOptions) {
@@ -106,7 +105,9 @@ export class TableColumns {
     const isSaid = heading.roles.some((role) => role?.kind === 'time')
     const isRenamed = !isSparse && this.#timeNames.some((name) => indexOfName(heading.names, name) === -1)
     const asked = isSaid || isRenamed ? wishes : { ...wishes, timestampColumns: this.#timeNames }
-    const { roles, missing } = assignRoles(heading, rows.slice(0, 100), asked, tagKeys)
+    const { roles: assigned, missing } = assignRoles(heading, rows.slice(0, 100), asked, tagKeys)
+    const mapped = [...this.#maps.keys()].map((name) => indexOfName(heading.names, name))
+    const roles = withFraction(assigned, { heading, rows, lines }, mapped)
     const lacking =
       dedupColumn === '' || indexOfName(heading.names, dedupColumn) !== -1 ? missing : [...missing, dedupColumn]
     // A tag or a field may be in another table of the file.
@@ -127,7 +128,6 @@ export class TableColumns {
     }
     if (this.#timeNames.length === 0) this.#timeNames = layout.times.map((index) => heading.names[index])
     for (const index of layout.times) this.#found.add(heading.names[index])
-    this.areTagsStated &&= areTagsStated(heading)
     if (layout.timeUnit !== 'auto') this.timeUnit = layout.timeUnit
     this.#layout = { heading, layout, zone: this.#zoneOf(heading, layout) }
     return layout
@@ -204,12 +204,6 @@ export class TableColumns {
     const hasField = [...this.#seen.values()].some(({ role }) => role.kind === 'field' || role.kind === 'fieldValue')
     if (hasRows && !hasField) throw new TableFault('no column is a field')
   }
-}
-
-function areTagsStated(heading: Heading): boolean {
-  // The roles of a pivoted answer without annotations are guesses.
-  const roles = heading.isBareAnswer && !heading.names.includes('_value') ? [null] : heading.roles
-  return !roles.includes(null) || roles.some((role) => role?.kind === 'tag' || role?.kind === 'tags')
 }
 
 function missingColumn(name: string, names: readonly string[], answers: readonly string[] = []): TableFault {

@@ -9,6 +9,7 @@ import type { Cell, Heading, RefuseLine, RowBlock, TableSource } from './cell.js
 import { AskedNumbers, isNumeric } from './fields/asked-numbers.js'
 import { FieldDecisions } from './fields/field-decisions.js'
 import type { ExistingTypes, FieldSurvey } from './fields/field-types.js'
+import { fractionNsOf } from './fraction-column.js'
 import { type DecidedField, LostCells, makePoints } from './make-points.js'
 import { type ColumnFate, NO_TIME, type PointTable, type RowBatch } from './point-table.js'
 import type { RowLayout } from './row-layout.js'
@@ -71,10 +72,6 @@ export class TextTable implements PointTable {
 
   get path(): string {
     return this.#options.path
-  }
-
-  get areTagsStated(): boolean {
-    return this.#columns.areTagsStated
   }
 
   get isLocal(): boolean {
@@ -162,7 +159,7 @@ export class TextTable implements PointTable {
       const isTimed = block.rows.map((row, index) => {
         series = () => seriesKey(row, identity)
         const cell = this.#timeCell(row, layout.times)
-        const ns = readTime(cell, format, toUtc)
+        const ns = addFraction(readTime(cell, format, toUtc), row, layout)
         if (ns !== null) times[index] = ns
         else {
           const line = block.lines[index]
@@ -239,7 +236,7 @@ export class TextTable implements PointTable {
         return {
           column,
           type: role.kind === 'time' ? timeType : 'VARCHAR',
-          role: role.kind,
+          role: role.kind === 'fraction' ? 'time' : role.kind,
           name: '',
           isLabel: false,
         }
@@ -312,13 +309,19 @@ export class TextTable implements PointTable {
   }
 }
 
+function addFraction(ns: bigint | null, row: readonly Cell[], { fraction }: RowLayout): bigint | null {
+  if (ns === null || fraction === null) return ns
+  const fractionNs = fractionNsOf(row[fraction.index], fraction.digitCount)
+  return fractionNs === null ? null : ns + fractionNs
+}
+
 /** The columns that say to which series and field a row belongs. */
 function identityOf({ tags, tagList, measurement, fieldName }: RowLayout): readonly number[] {
   return [...tags.map(({ index }) => index), tagList, measurement, fieldName]
 }
 
 function seriesKey(cells: readonly Cell[], identity: readonly number[]): string {
-  return identity.map((at) => cells[at] ?? '').join('\0')
+  return identity.map((at) => String(cells[at] ?? '').trim()).join('\0')
 }
 
 function withoutMeasurement(heading: Heading): Heading {

@@ -135,18 +135,20 @@ test('a table is read right in every dialect, or refused with the flag that deci
   const runs = repetitions({ short: 40, long: 120 })
   await fc.assert(
     fc.property(fc.array(ROW, { minLength: 2, maxLength: 12 }), DIALECT, async (random, dialect) => {
-      // One text is no number, or the column would rightly be one; what a code page lacks is left out.
+      // A text that the code page lacks is left out.
       const rows = [{ ...random[0], text: 'plain' }, ...random.slice(1)].filter(
         ({ text }) => dialect.encoding !== 'latin1' || text !== 'Ωmega',
       )
       const files = { 'm.csv': spellTable(rows, dialect) }
-      const refusal = await refusalOf(files)
+      // Some of the texts look like numbers.
+      const wishes = { maps: ['text=field:text:string'] }
+      const refusal = await refusalOf(files, wishes)
       if (refusal !== null) {
         refusedCount++
         expect(refusal).toMatch(/--[a-z]+/)
         return
       }
-      const { lines, refused } = await readTables(files)
+      const { lines, refused } = await readTables(files, wishes)
       expect(refused).toEqual([])
       expect(lines).toEqual(linesOf(rows, dialect.decimals))
     }),

@@ -155,12 +155,16 @@ test.each(['power', 'A'])('%s below a number may be a name or a unit, so the use
   expect((await readTables(files, { headingLine: 2 })).lines).toEqual([`m ${word}=1i ${NS}`])
 })
 
+test('a detail with a number ends the titles', async () => {
+  const files = { 'm.csv': `Ort,Dach\nEinheit,kWh\nAnzahl,3\nZeit,Wert\n${T},1\n` }
+  expect((await readTables(files)).lines).toEqual([`m Wert=1i ${NS}`])
+})
+
 test.each([
   ['Ort,Dach\nZeit,Wert', 'Wert'],
   ['Ort,Dach\n\nZeit,kW', 'kW'],
   ['Ort,Dach,\nZeit,kW,', 'kW'],
   ['Ort,Dach\nEinheit,kWh\n\nZeit,Wert', 'Wert'],
-  ['Ort,Dach\nEinheit,kWh\nAnzahl,3\nZeit,Wert', 'Wert'],
   ['Ort,Dach\nStand,2024-02-02\nOrt,Dach\nZeit,Wert', 'Wert'],
   [`${'Ort,Dach\n'.repeat(20)}Zeit,Wert`, 'Wert'],
 ])('a detail is not taken for the heading of two columns: %j', async (top, name) => {

@@ -230,7 +230,7 @@ const REFUSED: readonly (readonly [what: string, text: string | Buffer, flag: st
   ['days since 1900', 'time,v\n45323.5416667,1\n', '--timestamp-format excel'],
   ['numbers without a likely unit', 'time,v\n1,1\n2000,2\n', '--timestamp-unit'],
   ['a day that could be a month', 'date,v\n01/02/2024,1\n', '--timestamp-format dmy or mdy'],
-  ['a year of two digits that could be a day', 'date,v\n24-02-13,1\n', '--timestamp-format dmy or mdy or ymd'],
+  ['a year of two digits that could be a day', 'date,v\n24-02-13,1\n', '--timestamp-format dmy or ymd'],
   [
     'a point that could part thousands',
     `time;v\n${DAY};1.234\n${DAY + 1};999\n`,

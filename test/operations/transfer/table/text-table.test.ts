@@ -70,14 +70,13 @@ test('blocks are as long as was asked for, and no row is lost between them', asy
   expect((await readTables({ 'm.csv': text }, { rowsPerBatch: 2048 })).lines).toHaveLength(9000)
 })
 
-test('a column that became text because of a few cells is told, with the first of them', async () => {
+test('a text among numbers stops the import, which shows the first one', async () => {
   const text = 'time,v,s\n1700000000,1.5,x\n1700000001,about 2,y\n1700000002,2.5,z\n   \n,,\n'
-  const { lines, warnings, refused } = await readTables({ 'm.csv': text })
-  expect(lines).toHaveLength(3)
-  expect(refused).toEqual([])
-  expect(warnings).toEqual([
-    'v is a string, because 1 of its 3 cells is not a number, such as "about 2" in line 3; --map v=field:v:float leaves such cells out',
-  ])
+  await expect(readTables({ 'm.csv': text })).rejects.toThrow(
+    '1 of its 3 cells is not a number, such as "about 2" in line 3',
+  )
+  const { lines, refused } = await readTables({ 'm.csv': text }, { maps: ['v=field:v:float'] })
+  expect([lines.length, refused]).toEqual([3, []])
 })
 
 test('numbers of JSON that have quotes stay texts, which is told; a word for no value does not make texts of others', async () => {

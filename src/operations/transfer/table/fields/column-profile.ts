@@ -96,7 +96,9 @@ export class ColumnProfile {
     } else if (isTyped && typeof cell === 'string' && kind === KIND.boolean) kind = KIND.text
     const count = ++this.#counts[kind]
     if (kind & SOME_NUMBER && (typeof cell !== 'string' || cell.includes('-'))) {
-      this.#noteNumber(typeof cell === 'string' ? Number.parseFloat(cell.replace(',', '.')) : Number(cell))
+      this.#noteNumber(
+        typeof cell === 'string' ? Number.parseFloat(cell.replace(',', '.').replaceAll(' ', '')) : Number(cell),
+      )
     }
     // Only the first cell of a kind is kept as an example.
     if (count === 1) this.#keepFirst(kind, { text: String(cell), line })

@@ -1,6 +1,6 @@
 /**
  * Decides the scale of a column whose numbers have units. It is the unit that a flag or the header states, or else the unit
- * without a prefix. The rows never choose it, so that all files of one shape get the same scale. Pure.
+ * without a prefix, or hPa. The size of the values never chooses it, so that all files of one shape get the same scale. Pure.
  */
 
 import { type OddCell, TableFault } from '../cell.js'
@@ -58,8 +58,10 @@ export function decideScale(question: FieldQuestion, profile: ColumnProfile, isW
   if (seen.length === 1 && firstText === 'm' && units.labelCount > 0)
     throw refuse(`${shown(first)} may be metres, minutes or thousandths`)
 
-  const factors = new Map(known.map(({ text, factor }) => [text, exact(factor / (target?.factor ?? 1))]))
-  const name = target?.text ?? base
+  // No writer changes between hPa and another prefix by the size of a value, and nobody expects air pressure in Pa.
+  const scale = target ?? (seen.length === 1 && firstText === 'hPa' ? known[0] : { text: base, factor: 1 })
+  const factors = new Map(known.map(({ text, factor }) => [text, exact(factor / scale.factor)]))
+  const name = scale.text
   const changes = [...factors].filter(([, factor]) => factor !== 1).map(([text, factor]) => `1 ${text} is ${factor}`)
   const start = `${field} is stored ${name === '' ? 'as a plain number' : `in ${name}`}`
   const choice = known.find(({ factor }) => factor !== 1)?.text ?? otherScaleOf(base)
@@ -68,7 +70,7 @@ export function decideScale(question: FieldQuestion, profile: ColumnProfile, isW
   if (isDefault && question.isStored) {
     const flags = [base, choice].map((unit) => mapTo(question, field, unit))
     throw new TableFault(
-      `${field} has stored numbers whose unit is not known, and cells such as ${shown(first)}; name the unit of the stored numbers, as in ${flags.join(' or ')}. Without that flag, an earlier import has stored ${base}`,
+      `${field} has stored numbers whose unit is not known, and cells such as ${shown(first)}; name the unit of the stored numbers, as in ${flags.join(' or ')}. Without that flag, an import stores a new field in ${name}`,
     )
   }
   if (changes.length === 0) return { factors, remark: start }

@@ -2,12 +2,25 @@
 
 import { quoteForShell, shorten } from '../../../../engine/client.js'
 import type { FieldType } from '../../../../engine/index.js'
-import type { DecimalSign, OddCell } from '../cell.js'
+import { type DecimalSign, type OddCell, TableFault } from '../cell.js'
 import type { ColumnProfile } from './column-profile.js'
 import { type FieldQuestion, mapTo } from './field-question.js'
 
 /** A column with fewer numbers than this share is text, whatever its other cells look like. */
 const NUMBER_SHARE = 0.1
+
+/** Throws `TableFault` for a column with both numbers and texts, because either of them may be the mistake. */
+export function refuseWords(question: FieldQuestion, profile: ColumnProfile, sign: DecimalSign): void {
+  const odd = profile.firstText(sign)
+  const texts = profile.textCount(sign)
+  const total = profile.wordCount + profile.numberCount
+  if (odd === null || profile.numberCount < total * NUMBER_SHARE) return
+  const answers = ['float', 'string'].map((type) => mapTo(question, question.field, type))
+  throw new TableFault(
+    `${question.field} has numbers, but ${noNumbers(texts, total)}, such as ${shown(odd)}; ${answers[0]} leaves such cells out, and ${answers[1]} stores all as strings`,
+    { answers },
+  )
+}
 
 /** null when the column is plainly text. `known`: types of the field in the target. */
 export function oddityOf(
@@ -49,11 +62,11 @@ export function oddityOf(
   if (numberCount > 0 && booleanCount > 0 && texts === 0) {
     return `${field} is a string, because it has numbers and booleans; ${mapAs('boolean')} makes them booleans`
   }
+  if (known.includes('string') && numberCount >= total * NUMBER_SHARE)
+    return `${field} is a string in the target, so its numbers become strings; ${mapAs('float')} stores numbers next to the old values`
   const odd = profile.firstText(sign)
-  if (odd === null || Math.max(numberCount, booleanCount) < total * NUMBER_SHARE) return null
-  return booleanCount > numberCount
-    ? `${field} is a string, because not all cells are true or false, such as ${shown(odd)}; ${mapAs('boolean')} leaves such cells out`
-    : `${field} is a string, because ${noNumbers(texts, total)}, such as ${shown(odd)}; ${mapAs('float')} leaves such cells out`
+  if (odd === null || booleanCount < total * NUMBER_SHARE) return null
+  return `${field} is a string, because not all cells are true or false, such as ${shown(odd)}; ${mapAs('boolean')} leaves such cells out`
 }
 
 /** Says why a column without any value is left out; null when all its cells are empty. */

@@ -5,11 +5,11 @@
 
 import type { FieldType } from '../../../../engine/index.js'
 import { type DecimalSign, type OddCell, TableFault } from '../cell.js'
-import { doubtOfMark } from '../values/missing-marks.js'
+import { mayBeMark } from '../values/missing-marks.js'
 import { isNumeric } from './asked-numbers.js'
 import { ColumnProfile } from './column-profile.js'
 import { decideScale, type Scale } from './decide-scale.js'
-import { emptinessOf, noNumbers, oddityOf } from './field-oddity.js'
+import { emptinessOf, noNumbers, oddityOf, refuseWords } from './field-oddity.js'
 import { type FieldQuestion, mapTo } from './field-question.js'
 
 export interface FieldDecision {
@@ -79,7 +79,6 @@ export class FieldSurvey {
       if (isNumeric(told) && !this.#isStrict) profile.asked?.check(question, sign)
       return { type: profile.isMixed ? told : asKnown(question, told, known), sign, isTold: true, oddity: signDoubt }
     }
-    const doubt = signDoubt ?? doubtOfMark(field, profile.least)
     const number = profile.type(sign)
     const isCode = number !== null && number !== 'string' && number !== 'boolean' && profile.code(sign) !== null
     // The target knows better than the cells whether 007 is a number.
@@ -98,7 +97,14 @@ export class FieldSurvey {
     const isFitting = (one: FieldType): boolean => canHold(one, own) && !(one === 'unsigned' && profile.least < 0)
     const type = known.length === 0 || known.includes(own) ? own : known.find(isFitting)
     if (type === undefined) throw conflictOf(question, profile, { sign, own, known: known[0] })
-    return { type, sign, isTold: false, oddity: type === 'string' ? oddityOf(question, profile, sign, known) : doubt }
+    if (!this.#isStrict && isNumeric(type) && mayBeMark(profile.least)) throw markFault(question, profile.least, type)
+    if (!this.#isStrict && number === 'string' && known.length === 0) refuseWords(question, profile, sign)
+    return {
+      type,
+      sign,
+      isTold: false,
+      oddity: type === 'string' ? oddityOf(question, profile, sign, known) : signDoubt,
+    }
   }
 
   /** null unless the column has numbers with units, and they become numbers. */
@@ -169,6 +175,14 @@ function doubtOf(field: string, { text, line }: OddCell, sign: DecimalSign): str
   if (!text.includes(group)) return null
   const value = text.replaceAll(group, '')
   return `${field}: ${text} in line ${line} is read as ${value}, because other columns have a decimal ${sign}; ${flag} reads it the other way`
+}
+
+function markFault(question: FieldQuestion, mark: number, type: FieldType): TableFault {
+  const answers = [`--missing=${mark}`, mapTo(question, question.field, type)]
+  return new TableFault(
+    `${question.field}: does ${mark} mark a missing value? ${answers[0]} leaves it out, and ${answers[1]} stores it as a number`,
+    { answers },
+  )
 }
 
 /** Whether a field of the type `known` can take values of the type `own` without a loss. */

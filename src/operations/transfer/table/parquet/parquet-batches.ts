@@ -16,6 +16,7 @@ import { pickRows } from '../../pick-rows.js'
 import type { Cell, RefuseLine } from '../cell.js'
 import { type DecidedField, type LostCells, readField } from '../make-points.js'
 import { NO_TIME, type RowBatch } from '../point-table.js'
+import { type TagPlace, tagValueOf } from '../row-layout.js'
 import { localToUtc } from '../values/local-clock.js'
 import type { IsMark } from '../values/missing-marks.js'
 import { readTime, type TimeFormat } from '../values/read-time.js'
@@ -33,7 +34,7 @@ export interface ParquetMapping {
   /** Time zone of times without one; '' = UTC. */
   readonly zone: string
   readonly timeCell: TimeCell
-  readonly tags: readonly { readonly index: number; readonly key: string }[]
+  readonly tags: readonly TagPlace[]
   readonly fields: readonly DecidedField[]
   /** The column of `--dedup-column`. */
   readonly rank: ParquetColumn | null
@@ -119,7 +120,9 @@ async function readSeries(reader: ParquetReader, { tags, columns }: ParquetMappi
     ),
   )
   const rows = (await reader.ask('SELECT * EXCLUDE (idx) FROM series ORDER BY idx')).getRows()
-  return rows.map((row) => tags.map(({ key }, i) => [key, String(row[i])] as const).filter(([, value]) => value !== ''))
+  return rows.map((row) =>
+    tags.map((tag, i) => [tag.key, tagValueOf(String(row[i]), tag)] as const).filter(([, value]) => value !== ''),
+  )
 }
 
 /** Reads a column as text where DuckDB's cast would round it or judge it otherwise than a CSV cell. */

@@ -57,7 +57,6 @@ export class ParquetTable implements PointTable {
   measurements: readonly string[]
   rowCount = 0
   isLocal = false
-  areTagsStated = false
   readonly remarks: string[] = []
   readonly absent: readonly string[] = []
 
@@ -89,7 +88,6 @@ export class ParquetTable implements PointTable {
     const roles = new TableColumns(this.#options)
     this.#layout = roles.layoutOf({ heading, rows: await this.#rows(texts, 'LIMIT 100'), lines: [] })
     this.#zone = roles.zone
-    this.areTagsStated = roles.areTagsStated
     roles.check(this.rowCount > 0)
     this.remarks.push(...roles.remarks)
     const columns: ParquetColumn[] = []
@@ -226,7 +224,9 @@ export class ParquetTable implements PointTable {
       format: this.#format,
       zone: this.#zone,
       timeCell: timeCellOf(time),
-      tags: isShared ? [{ index: this.#measurementIndex, key: '' }, ...this.#layout.tags] : this.#layout.tags,
+      tags: isShared
+        ? [{ index: this.#measurementIndex, key: '', isStated: true }, ...this.#layout.tags]
+        : this.#layout.tags,
       fields: this.#fields,
       rank:
         dedupColumn === ''

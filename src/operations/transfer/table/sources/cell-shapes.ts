@@ -26,6 +26,27 @@ export function isClock(cell: Cell): boolean {
   return typeof cell === 'string' && parseTime(cell)?.date === null
 }
 
+/** Whether the row is a line such as `-----` or `=== ===`. */
+export function isRule(row: readonly Cell[]): boolean {
+  return /^[-=_*+|: ]*[-=_*]{3}[-=_*+|: ]*$/.test(row.join(''))
+}
+
+const TIME_IN_LINE = /\d+[-/.]\w{1,3}[-/.]\d{2,4}|\d+:\d\d(?::\d\d)?|\b1\d{9,18}/
+
+/**
+ * Picks rows that are data, however their lines were cut: those with a time and a number, and with the most frequent
+ * letters before the time. Titles have dates too, but each after other words.
+ */
+export function timedRows<Row extends readonly Cell[]>(rows: readonly Row[]): Row[] {
+  const timed = rows
+    .map((row) => ({ row, parts: row.join(' ').split(TIME_IN_LINE) }))
+    .filter(({ parts }) => parts.length > 1 && !parts[0].startsWith('#'))
+  const numbered = timed.filter(({ parts }) => parts.some((part) => /\d/.test(part)))
+  const groups = Map.groupBy(numbered.length > 0 ? numbered : timed, ({ parts }) => parts[0].replace(/\P{L}/gu, ''))
+  const most = Math.max(...groups.values().map(({ length }) => length))
+  return [...groups.values()].flatMap((group) => (group.length === most ? group.map(({ row }) => row) : []))
+}
+
 export function textOf(cell: Cell = null): string {
   return String(cell ?? '').trim()
 }

@@ -7,6 +7,7 @@ import { openInput } from '../../open-input.js'
 import type { AnnotationOptions } from '../annotations/annotated-table.js'
 import { hasShorthand, isAnnotation } from '../annotations/parse-annotations.js'
 import { type Cell, type RefuseLine, type RowBlock, TableFault, type TableSource } from '../cell.js'
+import { alignNames } from './aligned-names.js'
 import { isValue } from './cell-shapes.js'
 import { CsvCutter, type CsvDialect } from './csv-cutter.js'
 import { findDialect } from './find-dialect.js'
@@ -76,10 +77,12 @@ export class CsvSource implements TableSource {
     if (headingLine === null && rows[0].some((cell) => /^#datatype\b/i.test(String(cell)))) {
       throw new TableFault('its annotation #datatype must be at the start of the line')
     }
-    const found = findHeading({ rows, lines }, headingLine, options)
+    const texts = dialect.separator === ' ' ? start.split(/\r\n?|\n/) : null
+    const named = texts === null ? rows : alignNames(rows, (index) => texts[lines[index] - 1])
+    const found = findHeading({ rows: named, lines }, headingLine, options)
     this.unnamed = found.unnamed
     this.#firstLine = found.end === 0 ? firstLine : lines[found.end - 1] + 1
-    this.#first = tableStart(found, rows)
+    this.#first = tableStart(found, named)
     this.#isAllQuoted = areAllQuoted(start, dialect.separator)
   }
 

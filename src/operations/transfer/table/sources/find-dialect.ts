@@ -3,7 +3,7 @@
 import { DATA_TYPES } from '../annotations/data-types.js'
 import { isAnnotation } from '../annotations/parse-annotations.js'
 import { type Cell, checkColumnCount, TableFault, widthOf } from '../cell.js'
-import { isValue } from './cell-shapes.js'
+import { isDated, isValue, isWord, timedRows } from './cell-shapes.js'
 import { CsvCutter, type CsvDialect } from './csv-cutter.js'
 import { usualWidth } from './find-heading.js'
 
@@ -33,7 +33,10 @@ export function findDialect(start: string, isWhole: boolean, separator: string):
   const best = candidates
     .map((candidate) => tryDialect(start, isWhole, candidate, firstLine))
     .reduce((best, one) => (one.score > best.score ? one : best))
-  const found = best.score > 0 || isAsked ? best : tryDialect(start, isWhole, BLANK, firstLine)
+  const blank = isAsked ? best : tryDialect(start, isWhole, BLANK, firstLine)
+  // In aligned columns, a comma is a decimal sign. It then cuts out no time.
+  const isAligned = best.score <= 0 || (areAllValues(blank.rows) && !timedRows(best.rows).flat().some(isWholeTime))
+  const found = isAligned ? blank : best
   if (found.rows.length === 0) throw new TableFault('it has no rows')
   checkColumnCount(usualWidth(found.rows))
   if (found.score <= 0 && !isAsked) {
@@ -66,7 +69,7 @@ function cutSample(start: string, isWhole: boolean, dialect: CsvDialect, firstLi
 }
 
 interface TriedDialect extends Omit<FoundDialect, 'firstLine'> {
-  /** The right sign gives most rows the same number of cells, and makes many cells numbers or times. */
+  /** The right sign gives most rows with times the same number of cells, and makes many cells numbers or times. */
   readonly score: number
 }
 
@@ -86,12 +89,23 @@ function tryDialect(start: string, isWhole: boolean, separator: string, firstLin
 }
 
 function scoreOf(rows: readonly (readonly Cell[])[]): number {
-  const filled = rows.filter((row) => !isAnnotation(row) && row.some((cell) => cell !== null && cell !== ''))
+  const all = rows.filter((row) => !isAnnotation(row) && row.some((cell) => cell !== null && cell !== ''))
+  const timed = timedRows(all)
+  const filled = timed.length > 0 ? timed : all
   const width = usualWidth(filled)
   if (width < 2) return 0
   const alike = filled.filter((row) => row.length === width)
   const cells = alike.flat().filter((cell) => cell !== null)
   return alike.length / filled.length + cells.filter(isValue).length / Math.max(1, cells.length)
+}
+
+function areAllValues(rows: readonly (readonly Cell[])[]): boolean {
+  const timed = timedRows(rows)
+  return timed.length > 0 && timed.every((row) => row.some(isWholeTime) && widthOf(row) > 1 && !row.some(isWord))
+}
+
+function isWholeTime(cell: Cell): boolean {
+  return isDated(cell) && isValue(cell)
 }
 
 /**

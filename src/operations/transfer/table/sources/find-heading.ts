@@ -4,7 +4,7 @@
 
 import { type Cell, TableFault, widthOf } from '../cell.js'
 import { unitOf } from '../values/units.js'
-import { isClock, isDated, isValue, isWord, textOf } from './cell-shapes.js'
+import { isClock, isDated, isRule, isValue, isWord, textOf, timedRows } from './cell-shapes.js'
 import { checkToldHeading } from './check-told-heading.js'
 import { isDayHeading } from './day-rows.js'
 import { type FoundHeading, headingAt, type NameTests } from './heading-levels.js'
@@ -31,10 +31,42 @@ export function findHeading({ rows, lines }: FirstRows, toldLine: number | null,
       `--header-line names line ${toldLine}, which ${fault}; name the line with the columns' names, or leave the flag out`,
     )
   }
-  const index = told ?? firstNamesIn({ rows, lines }, tests)
+  const index = told ?? firstNamesIn({ rows: withoutTitles(rows, tests), lines }, tests)
   if (index !== -1) return headingAt(rows, index, tests, told !== null)
   const names = Array.from({ length: tableWidth(rows) }, (_, column) => `column${column}`)
   return { start: 0, end: 0, names, unnamed: names }
+}
+
+/** Empties the rows above the nearest lines that have a name for each column of the first row with a time. */
+function withoutTitles(rows: Rows, { isTimeName }: NameTests): Rows {
+  const timed = timedRows(rows)
+  const timeAt = timed.at(-1)?.findIndex(isDated) ?? -1
+  const first = rows.findIndex((row) => isDated(row[timeAt]) && (isPoint(row) || timed.includes(row)))
+  if (first === -1) return rows
+  const width = Math.max(...timed.map(widthOf))
+  const fits = (row: readonly Cell[]): boolean =>
+    !row.some(isValue) && widthOf(row) >= width && widthOf(row) <= rows[first].length
+  const start = rows.slice(0, first).findLastIndex((row) => widthOf(row) > 0 && !isRule(row) && !fits(row)) + 1
+  const areNames = (row: readonly Cell[]): boolean => new Set(row.filter(isWord)).size >= width && !row.some(isUnit)
+  if (!rows.slice(start, first).some(areNames)) return rows
+
+  // The lines above may also be an earlier table, or names above a row of units.
+  const titles = rows.slice(0, start)
+  const isHeading = (row: readonly Cell[], at: number): boolean => {
+    const named = row.findIndex((cell) => isTimeName(textOf(cell)))
+    if (named === -1 || row.some(isDated)) return isEnergyHeading(row)
+    return (named === timeAt && widthOf(row) >= width) || titles.slice(at).some((below) => isDated(below[named]))
+  }
+  if (titles.some(isHeading) || titles.some(isPoint)) return rows
+  return rows.map((row, at) => (at < start ? [] : row))
+}
+
+function isPoint(row: readonly Cell[]): boolean {
+  return row.some(isDated) && row.some(isReading)
+}
+
+function isReading(cell: Cell): boolean {
+  return isValue(cell) && !isDated(cell) && !isClock(cell)
 }
 
 /** The clearest heading may be that of a later table. -1 = the first table has none. */
@@ -51,22 +83,20 @@ function firstNamesIn({ rows, lines }: FirstRows, tests: NameTests): number {
       (row) =>
         row.filter(isShared).length > 1 || (widthOf(row) > 1 && isShared(row[data[0].findIndex(isDated)] ?? null)),
     )
-  const timed = data.filter(
-    ([first, ...rest]) => isDated(first) && rest.some((cell) => isValue(cell) && !isDated(cell) && !isClock(cell)),
-  )
+  const timed = data.filter(([first, ...rest]) => isDated(first) && rest.some(isReading))
   return hasLikeNames || timed.length > 1 ? firstNamesIn({ rows: above, lines }, tests) : index
 }
 
 function clearestNamesIn({ rows, lines }: FirstRows, { isTimeName }: NameTests): number {
   const timeIn = (row: readonly Cell[]): number => row.findIndex((cell) => isTimeName(textOf(cell)))
   const named = rows.findIndex((row) => countFilled(row) > 1 && timeIn(row) !== -1 && !row.some(isValue))
-  if (named !== -1) return named
+  if (named !== -1) return isAboveUnits(rows[named - 1] ?? [], rows[named], timeIn(rows[named])) ? named - 1 : named
   const ofTimes = rows.findIndex((row, at) => isEnergyHeading(row) || isDayHeading(row, rows[at + 1] ?? []))
   if (ofTimes !== -1) return ofTimes
   const numbered = rows.findIndex((row, at) => timeIn(row) !== -1 && hasNumbersAsNames(rows, at, timeIn(row)))
   if (numbered !== -1) return numbered
   const width = tableWidth(rows)
-  const usual = Math.min(width, usualWidth(withoutBlank(rows).map((row) => row.slice(0, widthOf(row)))))
+  const usual = Math.min(width, usualWidth(withoutNotes(rows).map((row) => row.slice(0, widthOf(row)))))
   const firstData = rows.findIndex((row) => widthOf(row) >= usual && widthOf(row) <= width && row.some(isValue))
   const above = rows.slice(0, firstData === -1 ? 1 : firstData)
   // Rows of group names or units have fewer different texts than the heading.
@@ -83,6 +113,12 @@ function clearestNamesIn({ rows, lines }: FirstRows, { isTimeName }: NameTests):
   if (isNumbered && (most === 0 || (most < usual && isWord(rows[firstData][timeAt])))) return firstData
   if (most === 2) refuseUnclearPair({ rows, lines }, counts.indexOf(most), firstData)
   return most > 0 ? counts.indexOf(most) : -1
+}
+
+/** A row of units may have `Time` below a name such as `Date&Time`. */
+function isAboveUnits(row: readonly Cell[], units: readonly Cell[], timeAt: number): boolean {
+  const isFull = row.filter(isWord).length === widthOf(units) && widthOf(row) === widthOf(units)
+  return isFull && /date|time/i.test(textOf(row[timeAt])) && units.some(isUnit)
 }
 
 /** A detail such as `Site,Roof` has the form of a heading of two columns. `start`: the first such row. */
@@ -124,12 +160,18 @@ function isUnitOfPair(row: readonly Cell[], timeAt: number): boolean {
 }
 
 function withoutBlank(rows: Rows): Rows {
-  return rows.filter((row) => widthOf(row) > 0)
+  return rows.filter((row) => widthOf(row) > 0 && !isRule(row))
+}
+
+/** A single cell is no row of a table, unless all rows are single cells. */
+function withoutNotes(rows: Rows): Rows {
+  const wide = withoutBlank(rows).filter((row) => widthOf(row) > 1)
+  return wide.length > 0 ? wide : withoutBlank(rows)
 }
 
 /** Rows may end with empty cells, in which some have a remark. */
 function tableWidth(rows: Rows): number {
-  return Math.min(usualWidth(withoutBlank(rows)), Math.max(...rows.map(widthOf)))
+  return Math.min(usualWidth(withoutNotes(rows)), Math.max(...rows.map(widthOf)))
 }
 
 function countFilled(row: readonly Cell[]): number {

@@ -9,7 +9,7 @@
 
 import { type Cell, type Heading, TableFault, widthOf } from '../cell.js'
 import { zoneInName } from '../values/parse-zone.js'
-import { isDated, isValue, isWord, textOf } from './cell-shapes.js'
+import { isDated, isRule, isValue, isWord, textOf } from './cell-shapes.js'
 
 type Row = readonly Cell[]
 
@@ -43,15 +43,20 @@ export function headingAt(
   isTold = false,
 ): FoundHeading {
   const own = rows[index].map(textOf)
+  // The names may be written as a comment.
+  const uncommented = own[0].replace(/^#\s*/, '')
+  if (isTimeName(uncommented)) own[0] = uncommented
   const data = rows.slice(index + 1).find((row) => row.some(isValue)) ?? []
   const timeAt = data.some(isDated) ? data.findIndex(isDated) : own.findIndex(isTimeName)
   const lower: Row[] = []
   let end = index + 1
   for (; end < rows.length && lower.length < LOWER_ROWS_MAX; end++) {
     const row = rows[end]
-    if (widthOf(row) === 0) continue
+    if (widthOf(row) === 0 || isRule(row)) continue
     const label = textOf(row[timeAt])
-    if (row.some(isValue) || (/\d/.test(label) && zoneInName(label) === undefined)) break
+    // One number, as in the column width `20d`, makes no time.
+    const mayBeTime = isDated(data[timeAt]) ? /\d\D+\d/.test(label) : /\d/.test(label)
+    if (row.some(isValue) || (mayBeTime && zoneInName(label) === undefined)) break
     if (beginsTable(row.map(textOf), own, { timeAt, isTold })) break
     if (widthOf(row) === 1 && timeAt === 0 && (isTimeName(label) || lower.length > 0)) {
       // pandas writes the name of the index in a row of its own.
@@ -88,12 +93,9 @@ function beginsTable(
   const shared = row.filter((text) => text !== '' && own.includes(text))
   if (shared.length > 1) return true
   if (isTold || widthOf(row) === 1 || !shared.includes(own[timeAt])) return false
-  throw new TableFault(
-    `two lines in a row have the name ${own[timeAt]}; name the header with --header-line, or delete the other line`,
-    {
-      answers: ['--header-line N'],
-    },
-  )
+  throw new TableFault(`two lines in a row have the name ${own[timeAt]}; name the header with --header-line`, {
+    answers: ['--header-line N'],
+  })
 }
 
 /** The sets of rows that may make the names, the likeliest first. */

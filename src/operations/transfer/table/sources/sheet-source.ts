@@ -34,7 +34,7 @@ export class SheetSource implements TableSource {
   readonly isPointExpected = true
   readonly is1904: boolean
   readonly unnamed: readonly string[]
-  readonly remarks: string[]
+  readonly #remarks = new Set<string>()
 
   private constructor(options: SheetSourceOptions, sheet: Sheet) {
     const { headingLine } = options
@@ -47,7 +47,7 @@ export class SheetSource implements TableSource {
     this.#rules = {
       ...options,
       first: tableStart(found, rows),
-      remarks: new Set(),
+      remarks: this.#remarks,
       isTyped: true,
       isAllQuoted: false,
       areEmptyCellsSeen: true,
@@ -57,15 +57,19 @@ export class SheetSource implements TableSource {
     this.#sheet = sheet
     this.is1904 = sheet.is1904
     this.unnamed = unnamed
-    this.remarks = sheet.uncomputed.map(
-      (column) =>
+    for (const column of sheet.uncomputed)
+      this.#remarks.add(
         `${names[column] ?? `column${column}`} has formulas without a result, which are left out; open the workbook in a spreadsheet program, recalculate and save it`,
-    )
+      )
     if (options.sheet !== '' || sheet.others.length === 0) return
     const [flag] = sheetFlags(sheet.others)
-    this.remarks.push(
+    this.#remarks.add(
       `only the sheet ${sheet.name} is imported, not ${sheet.others.join(', ')}; import each with its name: ${flag}`,
     )
+  }
+
+  get remarks(): readonly string[] {
+    return [...this.#remarks]
   }
 
   static async open(options: SheetSourceOptions): Promise<SheetSource> {

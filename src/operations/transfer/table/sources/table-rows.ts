@@ -15,7 +15,8 @@ import {
   zoneOf,
 } from '../annotations/parse-annotations.js'
 import { type Cell, type Heading, type RefuseLine, type RowBlock, rowsPerBlock, TableFault, widthOf } from '../cell.js'
-import { isDated, isValue, isWord, textOf } from './cell-shapes.js'
+import { isNoValue } from '../values/read-number.js'
+import { isDated, isRule, isValue, isWord, textOf } from './cell-shapes.js'
 import { type FoundHeading, headingAt, type NameTests } from './heading-levels.js'
 import { isFluxAnswer, knownRoles } from './known-headings.js'
 import { type CurrentTable, isHeading, mayBeHeading, repeats, resemblesHeading } from './later-heading.js'
@@ -84,6 +85,9 @@ export class TableRows {
   #zone: string | undefined
   #isFailure = false
   #held: FileRow[] = []
+  /** Rows without a time since the last row of data. Only more data below them makes them errors. */
+  #notes: FileRow[] = []
+  #hasData = false
   #block: { readonly heading: Heading; readonly rows: Cell[][]; readonly lines: number[] } | null = null
   #complete: RowBlock[] = []
 
@@ -118,6 +122,7 @@ export class TableRows {
   take(isEnd: boolean): RowBlock[] {
     if (isEnd) {
       this.#settle([])
+      this.#settleNotes(this.#hasData)
       this.#endBlock()
     }
     return this.#complete.splice(0)
@@ -161,6 +166,7 @@ export class TableRows {
 
   #beginPlain({ names, unnamed, zone, units, roles, dated }: TableStart): void {
     const { isTyped, isTimeName } = this.#rules
+    this.#settleNotes(true)
     if (names.join('\n') === this.#heading.names.join('\n') && (zone === undefined || zone === this.#heading.zone)) {
       if (String(units) !== String(this.#heading.units)) this.#heading = { ...this.#heading, units }
       return
@@ -222,12 +228,48 @@ export class TableRows {
 
   #addOddRow(row: FileRow, data: readonly Cell[]): void {
     if (!/^\d/.test(textOf(row.cells[this.#table.timeAt])) && resemblesHeading(row.cells, data, this.#table)) {
+      const flag = `--header-line ${row.line}`
+      if (!this.#hasData)
+        throw new TableFault(`is line ${row.line} the header? If so, add ${flag}`, { answers: [flag] })
       throw new TableFault(`is line ${row.line} a new header? If so, split the file there; if not, delete the line`)
     }
     this.#addData(row)
   }
 
   #addData(row: FileRow): void {
+    if (this.#isNote(row)) {
+      if (!isComment(row.cells) && !isRule(row.cells)) this.#notes.push(row)
+      if (this.#notes.length >= HELD_ROWS_MAX) this.#settleNotes(false)
+      return
+    }
+    if (this.#notes.length > 0) this.#settleNotes(!this.#hasData)
+    this.#hasData ||= this.#table.timeAt === -1 || /\d/.test(textOf(row.cells[this.#table.timeAt]))
+    this.#addRow(row)
+  }
+
+  /** Whether the row has a word where the time belongs, as a total has, or no value at all. */
+  #isNote({ cells, isOpen }: FileRow): boolean {
+    const { timeAt } = this.#table
+    const label = textOf(cells[timeAt])
+    if (/^\d/.test(label) || timeAt === -1 || this.#annotated !== null) return false
+    if (isComment(cells) || isRule(cells)) return true
+    if (cells.some(isDated)) return false
+    if (cells.every(isNoValue)) return true
+    if (widthOf(cells) === 1) return isWord(cells[0]) && (timeAt === 0 || !isOpen)
+    return isWord(label) && !/\d/.test(label)
+  }
+
+  #settleNotes(areSkipped: boolean): void {
+    const notes = this.#notes.splice(0)
+    if (!areSkipped) for (const row of notes) this.#addRow(row)
+    const total = notes.find(({ cells }) => areSkipped && cells.filter((cell) => !isNoValue(cell)).length > 1)
+    if (total === undefined) return
+    this.#rules.remarks.add(
+      `line ${total.line} has no time and lies outside the data, so it is skipped as a total or a note`,
+    )
+  }
+
+  #addRow(row: FileRow): void {
     const values = this.#fit(row) ?? this.#annotated?.read(row.cells, row.line) ?? row.cells
     if (typeof values === 'string') {
       this.#reject(row, values)

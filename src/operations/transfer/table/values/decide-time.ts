@@ -5,6 +5,7 @@
 
 import { quoteForShell } from '../../../../engine/client.js'
 import { type Cell, TableFault, type TimeUnit } from '../cell.js'
+import { DateOrders } from './date-orders.js'
 import {
   compileTimePattern,
   type DateOrder,
@@ -64,12 +65,9 @@ export class TimeProfile {
   /** The number that is furthest from 0. */
   #extreme = 0
   #extremeText = ''
-  /** Greatest first and second part of dates such as 01/02/2024. */
-  #first = 0
-  #second = 0
+  readonly #orders = new DateOrders()
+  /** The first date such as 01/02/2024. */
   #openText = ''
-  #sign = ''
-  #isYearShort = false
   /** The numbers that look like times in this unit, when the column is of another one. */
   readonly #likely = TIMED_UNITS.map(() => ({ count: 0, least: Number.POSITIVE_INFINITY, lines: [] as number[] }))
   /** Whether a time names no zone. */
@@ -135,11 +133,8 @@ export class TimeProfile {
     if (end !== undefined) this.#offsetsOrEnds.set(end, text)
     this.#textCount++
     if (date.order === 'open') {
-      this.#first = Math.max(this.#first, date.parts[0])
-      this.#second = Math.max(this.#second, date.parts[1])
+      this.#orders.add(date, Number(written!.clockNs ?? 0n) / 1e6)
       this.#openText ||= text
-      this.#sign = date.sign
-      this.#isYearShort ||= date.isYearShort
     }
     return true
   }
@@ -217,15 +212,11 @@ export class TimeProfile {
   }
 
   #order(name: string): DateOrder {
-    const isDayFirst = this.#first > 12
-    const isMonthFirst = this.#second > 12
-    // 24-02-13 is ambiguous. In dates with points the day always comes first.
-    const isYearPossible = this.#isYearShort && this.#sign === '-'
-    if (isDayFirst !== isMonthFirst && !isYearPossible) return isDayFirst ? 'dmy' : 'mdy'
-    if (this.#sign === '.' && !isMonthFirst) return 'dmy'
+    const orders = this.#orders.candidates
+    if (orders.length === 1) return orders[0]
     throw new TableFault(
-      `${name}: which is the day and which the month in ${this.#openText}? Add --timestamp-format dmy or mdy${isYearPossible ? ' or ymd' : ''}`,
-      { answers: ['dmy', 'mdy', ...(isYearPossible ? ['ymd'] : [])].map((order) => `--timestamp-format ${order}`) },
+      `${name}: which is the day and which the ${orders.includes('ymd') ? 'year' : 'month'} in ${this.#openText}? Add --timestamp-format ${orders.join(' or ')}`,
+      { answers: orders.map((order) => `--timestamp-format ${order}`) },
     )
   }
 

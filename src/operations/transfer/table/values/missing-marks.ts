@@ -19,15 +19,14 @@ export function markTestOf(marks: readonly string[]): IsMark | null {
 }
 
 function numberOf(text: string): number {
-  return /^[-+]?\d{1,15}(?:[.,]\d*)?$/.test(text) ? Number(text.replace(',', '.')) : Number.NaN
+  return /^[-+]? *\d{1,15}(?:[.,]\d*)?$/.test(text) ? Number(text.replace(',', '.').replaceAll(' ', '')) : Number.NaN
 }
 
 function nearFloat(value: number): number {
   return Number.isInteger(value) ? value : Math.fround(value)
 }
 
-/** A warning when the least number of a field looks like a mark; else null. */
-export function doubtOfMark(field: string, least: number): string | null {
-  if (!/^-9{3,}(?:\.9+)?$/.test(String(least))) return null
-  return `${field}: ${least} is stored as a number; if it marks a missing value, --missing=${least} leaves it out`
+/** Whether the least number of a field looks like a mark. */
+export function mayBeMark(least: number): boolean {
+  return /^-9{3,}(?:\.9+)?$/.test(String(least))
 }

@@ -20,7 +20,7 @@ export const KIND = {
   none: 64,
   /** An empty text. */
   empty: 128,
-  /** Set together with a number that people write in codes only: 08001 with its zero, or +41791234567 with its plus. */
+  /** Set together with a number that people write in codes only: 08001 with its zero, or +41791234567 with its plus. In -007 and 08.5, zeros only pad. */
   code: 256,
   /**
    * Set together with a float: its text may also be a code, as 12E5, or has more digits than a float keeps. It is a
@@ -33,9 +33,9 @@ export const KIND_COUNT = 1024
 const INTEGER = KIND.pointInteger | KIND.commaInteger
 const FLOAT = KIND.pointFloat | KIND.commaFloat
 
-/** Includes error values of spreadsheets in any language: #N/A, #NV, #DIV/0!, #WERT!. */
+/** Includes error values of spreadsheets in any language: #N/A, #NV, #DIV/0!, #WERT!, and those of Microsoft's C library: 1.#QNAN. */
 const NO_VALUE =
-  /^(?:n\/?a\.?|n\.a\.|nan|null|none|nil|undefined|missing|[-–—]+(?:[.,][-–—]+)?|\.|\?|\\n|[-+]?inf(?:inity)?|[-+]?∞|#[\p{Lu}/0]+[!?]?)$/iu
+  /^(?:n\/?a\.?|n\.a\.|nan|null|none|nil|undefined|missing|[-–—]+(?:[.,][-–—]+)?|\.|\?|\\n|[-+]?inf(?:inity)?|[-+]?∞|-?1[.,]#(?:qnan|ind|inf)0*|#[\p{Lu}/0]+[!?]?)$/iu
 
 export function kindOf(cell: Cell): number {
   switch (typeof cell) {
@@ -86,9 +86,9 @@ function kindOfText(text: string): number {
   const digitCount = length - start - (point === -1 ? 0 : 1)
   if (digitCount === 0) return kindOfOther(text)
   const isPhone = first === 0x2b && point === -1 && digitCount >= PHONE_DIGITS
-  const code = isPhone || (text.charCodeAt(start) === ZERO && isDigit(text.charCodeAt(start + 1))) ? KIND.code : 0
+  const code = isPhone || (first === ZERO && isDigit(text.charCodeAt(1))) ? KIND.code : 0
   if (point === -1) return code | (length <= 18 ? INTEGER : kindOfDigits(text))
-  return isGroup(text, start, point) ? KIND.pointFloat | KIND.commaInteger : code | KIND.pointFloat
+  return isGroup(text, start, point) ? KIND.pointFloat | KIND.commaInteger : KIND.pointFloat
 }
 
 function kindOfDigits(text: string): number {
@@ -113,14 +113,14 @@ function kindOfOther(raw: string): number {
   if (/^(?:true|false)$/i.test(text)) return KIND.boolean
   if (NO_VALUE.test(text)) return KIND.none
   if (!/^[-+]?[.,]?\d/.test(text)) return KIND.text
-  const code = /^[-+]?0\d/.test(text) ? KIND.code : 0
+  const code = /^0\d[^.,]*$/.test(text) ? KIND.code : 0
   if (/^[-+]?\d+$/.test(text)) return code | kindOfDigits(text)
   if (/^[-+]?\d+e[-+]\d+$/i.test(text)) return code | FLOAT
   if (/^[-+]?\d+e\d+$/i.test(text)) return code | FLOAT | KIND.doubtful
-  const kind =
+  return (
     kindWithSign(text, '.', ',', KIND.pointFloat, KIND.commaInteger) |
     kindWithSign(text, ',', '.', KIND.commaFloat, KIND.pointInteger)
-  return kind === KIND.text ? kind : code | kind
+  )
 }
 
 /** What the text is when `sign` is the decimal sign, combined with what it is when `sign` separates thousands. */
@@ -147,7 +147,8 @@ function plainText(raw: string): string {
   const text = raw
     .normalize('NFKC')
     .trim()
-    .replace(/^[−‐–](?=[\d.,])/, '-')
+    .replace(/^[−‐–](?= *[\d.,])/, '-')
+    .replace(/^([-+]) +(?=[.,]?\d)/, '$1')
     .replace(/^(\(?[-+]?[\d.,]*\d[\d.,]*(?:e[-+]?\d+)?)\s?(?:%|‰|°[CF]?)$/i, '$1')
   if (!/\d/.test(text)) return text
   return text

@@ -37,6 +37,8 @@ export interface WrittenDate {
   readonly order: 'ymd' | 'open'
   readonly parts: readonly [number, number, number]
   readonly isYearShort: boolean
+  /** An open date begins with a part that may be a short year. */
+  readonly mayYearBeFirst: boolean
   /** The character between the parts. */
   readonly sign: string
 }
@@ -109,13 +111,17 @@ function textToNs(text: string, order: DateOrder, toUtc: LocalToUtc): bigint | n
   const written = parseStart(text)
   if (written === null || written.date === null) return null
   const { date, clockNs, offsetMinutes } = written
-  const [a, b, c] = date.parts
-  const [year, month, day] =
-    date.order === 'ymd' || order === 'ymd' ? [a, b, c] : order === 'mdy' ? [c, a, b] : [c, b, a]
-  const dayMs = dayToMs(date.isYearShort ? wholeYear(year) : year, month, day)
+  const dayMs = dayToMs(...partsInOrder(date, order))
   if (dayMs === null) return null
   const localNs = BigInt(dayMs) * NS_PER_MS + (clockNs ?? 0n)
   return offsetMinutes === null ? toUtc(localNs) : localNs - BigInt(offsetMinutes) * 60n * SECOND_NS
+}
+
+export function partsInOrder(date: WrittenDate, order: DateOrder): [year: number, month: number, day: number] {
+  const [a, b, c] = date.parts
+  const [year, month, day] =
+    date.order === 'ymd' || order === 'ymd' ? [a, b, c] : order === 'mdy' ? [c, a, b] : [c, b, a]
+  return [date.isYearShort ? wholeYear(year) : year, month, day]
 }
 
 let knownDay = ''
@@ -168,6 +174,7 @@ function twoDigits(text: string, at: number): number {
 const MONTHS = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec']
 const CLOCK = String.raw`(?<clock>\d{1,2}:\d\d.*)`
 const BY_NUMBER = new RegExp(String.raw`^(\d{1,4})([-/.])(\d{1,2})\2(\d{1,4})(?:(?:[T,]|,?\s+)${CLOCK})?$`, 'i')
+const CLOCK_FIRST = /^(\S+(?: ?[ap]m)?) +(\d+[-/.]\d+[-/.]\d+)$/i
 const DAY_FIRST = new RegExp(
   String.raw`^(?:[a-z]{3,9},?\s+)?(\d{1,2})(?:st|nd|rd|th)?[-\s/.]+([a-z]{3,9})[-\s/.,]+(\d{4}|\d\d)(?:[T,:]?\s*${CLOCK})?$`,
   'i',
@@ -182,7 +189,9 @@ export function parseTime(raw: string): WrittenTime | null {
   const text = raw.trim()
   if (/^\d{1,2}:\d\d/.test(text)) {
     const clock = parseClock(text)
-    return clock === null ? null : { date: null, ...clock }
+    if (clock !== null) return { date: null, ...clock }
+    const [, time, day] = CLOCK_FIRST.exec(text) ?? []
+    return day === undefined ? null : parseTime(`${day} ${time}`)
   }
   const numeric = BY_NUMBER.exec(text)
   if (numeric !== null) {
@@ -191,7 +200,8 @@ export function parseTime(raw: string): WrittenTime | null {
     const yearLength = numeric[4].length
     if (numeric[1].length === 3 || (isYearFirst ? yearLength > 2 : yearLength !== 4 && yearLength !== 2)) return null
     const isYearShort = !isYearFirst && yearLength === 2
-    const date = { order: isYearFirst ? 'ymd' : 'open', parts, isYearShort, sign: numeric[2] } as const
+    const mayYearBeFirst = isYearShort && numeric[1].length === 2
+    const date = { order: isYearFirst ? 'ymd' : 'open', parts, isYearShort, mayYearBeFirst, sign: numeric[2] } as const
     return withClock(date, numeric.groups?.['clock'])
   }
   const dayFirst = DAY_FIRST.exec(text)
@@ -225,7 +235,7 @@ function withMonth(year: string, name: string, day: string, clock: string | unde
   const month = monthOf(name)
   const isYearShort = year.length === 2
   const parts = [Number(year), month, Number(day)] as const
-  return month === 0 ? null : withClock({ order: 'ymd', parts, isYearShort, sign: ' ' }, clock)
+  return month === 0 ? null : withClock({ order: 'ymd', parts, isYearShort, mayYearBeFirst: false, sign: ' ' }, clock)
 }
 
 /** 0 when the name is no month. */
@@ -310,6 +320,7 @@ const DIRECTIVES: Readonly<Record<string, string>> = {
   y: String.raw`(?<y>\d\d)`,
   m: String.raw`(?<m>\d{1,2})`,
   d: String.raw`(?<d>\d{1,2})`,
+  j: String.raw`(?<j>(?!0+\b)[0-2]?\d?\d|3[0-5]\d|36[0-6])`,
   e: String.raw`\s?(?<d>\d{1,2})`,
   b: '(?<b>[a-z]{3})[a-z]*',
   B: '(?<b>[a-z]{3})[a-z]*',
@@ -330,8 +341,10 @@ const DIRECTIVES: Readonly<Record<string, string>> = {
 
 /** Numbers in a column of their own have no leading zeros: 00:05 is `5` as `%H%M`, and `0 5` as `%H %M`. */
 function withoutZeros(source: string): string {
-  const { H, M, S } = DIRECTIVES
+  const { H, M, S, f } = DIRECTIVES
   const space = String.raw`\s+`
+  // A column that counts milliseconds is added to the time later.
+  if (source.endsWith(space + f)) return `${withoutZeros(source.slice(0, -(space + f).length))}(?:${space}${f})?`
   const [minute, second] = [M, S].map((part) => part.replace(String.raw`\d\d`, String.raw`\d{1,2}`))
   if (source.endsWith(space + H + M)) return source.replace(H + M, String.raw`(?<H>\d{0,2}?)${minute}`)
   return source.replace(space + M, space + minute).replace(space + S, space + second)
@@ -357,12 +370,12 @@ export function compileTimePattern(pattern: string): TimePattern | null {
   return (text, toUtc) => {
     const parts = expression.exec(text)?.groups
     if (parts === undefined) return null
-    const { Y, y, m, b, d, K = '0', H = '0', M = '00', S = '00', f = '0', p = '', z = '' } = parts
+    const { Y, y, m, b, d, j = '1', K = '0', H = '0', M = '00', S = '00', f = '0', p = '', z = '' } = parts
     const year = Y === undefined ? wholeYear(Number(y)) : Number(Y)
     const dayMs = dayToMs(year, b === undefined ? Number(m ?? 1) : monthOf(b), Number(d ?? 1))
     const clock = parseClock(`${H || 0}:${M.padStart(2, '0')}:${S.padStart(2, '0')}.${f} ${p}${z}`)
     if (dayMs === null || clock === null) return null
-    const localNs = BigInt(dayMs) * NS_PER_MS + clock.clockNs
+    const localNs = BigInt(dayMs + (Number(j) - 1) * DAY_MS) * NS_PER_MS + clock.clockNs
     const ns = clock.offsetMinutes === null ? toUtc(localNs) : localNs - BigInt(clock.offsetMinutes) * 60n * SECOND_NS
     return ns === null ? null : ns + BigInt(K) * 3600n * SECOND_NS
   }

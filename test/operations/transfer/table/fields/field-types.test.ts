@@ -78,7 +78,6 @@ test('a column that the user calls a float is read with its own decimal sign', a
 })
 
 test.each([
-  ['"defekt" in half the cells', ['1.5', 'defekt', '2.5', 'defekt'], '2 of its 4 cells are not numbers'],
   ['currencies', ['1.234,50 €', '$1.50'], '2 of its 2 cells have more than a number'],
   ['units', ['850 ms', '3kW', 'off'], '2 of its 3 cells have more than a number'],
   ['numbers and booleans', ['TRUE', '0'], 'it has numbers and booleans'],

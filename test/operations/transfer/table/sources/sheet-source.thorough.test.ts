@@ -27,7 +27,7 @@ const BOOK = makeWorkbook({
 test('the first sheet of a workbook is read, below its title', async () => {
   const { lines, refused } = await readTables({ 'm.xlsx': BOOK }, { tags: ['Room'] })
   expect(lines).toEqual([`m,Room=007 Temp=21.5,OK=true ${NS}`, `m,Room=b Temp=22,OK=false ${NS + 1e9}`])
-  expect(refused).toEqual(['7: no time, or none that can be read, such as Sum in line 7'])
+  expect(refused).toEqual([])
 })
 
 test('another sheet is read by its name or number', async () => {

@@ -1,0 +1,130 @@
+/**
+ * Stops an import that would change a stored value. Equal values pass, so a file may be imported twice.
+ * A row that `--duplicates keep` has moved must find its new time free, or its own copy there. Otherwise an earlier run
+ * has moved the rows differently, and a value could count twice.
+ *
+ * Rows are held while the import reads them anyway, and only if the target has their measurement. The target is read once
+ * for each million of cells and each type, in the time range of those rows.
+ */
+
+import { ClientError } from '../../../client/client-error.js'
+import { quoteForShell, quoteName, quoteText, shorten, upsert } from '../../../engine/client.js'
+import type { PointColumns } from '../../../engine/index.js'
+import { TableFault } from '../table/cell.js'
+import type { ExistingTypes } from '../table/fields/field-types.js'
+import { sourceIn, type TablePlace, typesIn } from '../table/open-tables.js'
+import type { PointTable } from '../table/point-table.js'
+import { type TimeRange, widen } from './existing-keys.js'
+import { type Change, HeldRows } from './held-rows.js'
+import { LAST } from './losses.js'
+
+/** A number takes 8 bytes, and a row about 100 more while it is compared. */
+const CELLS_MAX = 2 ** 20
+
+/** A query names at most so many values of a tag. */
+const TAG_VALUES_MAX = 50
+
+export class StoredValues {
+  readonly #tables: readonly PointTable[]
+  readonly #place: TablePlace
+  readonly #signal: AbortSignal
+  readonly #keepsAll: boolean
+  /** These three are by measurement. */
+  readonly #types = new Map<string, ExistingTypes>()
+  readonly #held = new Map<string, HeldRows>()
+  readonly #ranges = new Map<string, TimeRange>()
+  #cellCount = 0
+
+  private constructor(tables: readonly PointTable[], place: TablePlace, signal: AbortSignal, keepsAll: boolean) {
+    this.#tables = tables
+    this.#place = place
+    this.#signal = signal
+    this.#keepsAll = keepsAll
+  }
+
+  /** null when the target has none of the measurements. */
+  static async open(
+    tables: readonly PointTable[],
+    place: TablePlace,
+    signal: AbortSignal,
+    keepsAll: boolean,
+  ): Promise<StoredValues | null> {
+    const stored = new StoredValues(tables, place, signal, keepsAll)
+    for (const measurement of new Set(tables.flatMap((table) => table.measurements))) {
+      const types = await typesIn(place, measurement)
+      if (types.size > 0) stored.#types.set(measurement, types)
+    }
+    return stored.#types.size === 0 ? null : stored
+  }
+
+  /** `file`: the index of the table. Throws like `compare`. */
+  async add(points: PointColumns, file: number, movedRows: readonly number[] = []): Promise<void> {
+    const types = this.#types.get(points.measurement)
+    if (types === undefined || points.rowCount === 0) return
+    widen(this.#ranges, points)
+    upsert(this.#held, points.measurement, () => new HeldRows(types)).add(points, file, movedRows)
+    this.#cellCount += points.rowCount * (points.fields.length + 1)
+    if (this.#cellCount >= CELLS_MAX) await this.compare()
+  }
+
+  /** Compares the rows that were added since the last call. Throws `TableFault` for the first changed value. */
+  async compare(): Promise<void> {
+    for (const [measurement, held] of this.#held) {
+      for await (const stored of this.#read(measurement, held)) {
+        const change = held.findChange(stored)
+        if (change !== null) throw this.#fault(measurement, change)
+      }
+    }
+    this.#held.clear()
+    this.#ranges.clear()
+    this.#cellCount = 0
+  }
+
+  async *#read(measurement: string, held: HeldRows): AsyncGenerator<PointColumns> {
+    const { target, database } = this.#place
+    const { firstNs, lastNs } = this.#ranges.get(measurement)!
+    const where = [`time >= ${firstNs}`, `time <= ${lastNs}`, ...tagConditions(held)].join(' AND ')
+    try {
+      for (const [type, names] of held.sharedFields()) {
+        const picks = names.map((name) => `${quoteName(name)}::${type}`).join(', ')
+        const text = `SELECT ${picks} FROM ${sourceIn(this.#place, measurement)} WHERE ${where} GROUP BY *`
+        const types = new Map(names.map((name) => [name, [type]]))
+        yield* target.readColumns({ text, database, types, signal: this.#signal })
+      }
+    } catch (cause) {
+      if (!(cause instanceof ClientError) || cause.kind !== 'rejected') throw cause
+      throw new TableFault(
+        `the rows cannot be compared with the points of ${measurement}: ${cause.message}; ${LAST} imports without that check`,
+        { answers: [LAST], cause },
+      )
+    }
+  }
+
+  #fault(measurement: string, { file, ns, name, own, stored }: Change): TableFault {
+    const table = this.#tables[file]
+    const fates = table.describe(measurement)
+    const column = fates.find((fate) => fate.name === name)?.column ?? name
+    const shown = (text: string): string => JSON.stringify(shorten(text, 100))
+    const time = new Date(Number(ns / 1_000_000n)).toISOString()
+    const cell = own === null ? `no ${column}` : `${column} ${shown(own)}`
+    const tags = fates.filter(({ role }) => role.startsWith('tag ')).map((fate) => fate.column)
+    // After rows were moved, `last` would merge them into the first one's point.
+    const advice = this.#keepsAll
+      ? 'To add only the new rows, add --skip-existing with a column that identifies a row. Otherwise import all rows in one run with a new --measurement, and let no row occur in two files'
+      : `If the file is of another sensor, give it its own --measurement. If a column names the sensor, import all files with --tags ${quoteForShell([...tags, 'COLUMN'].join())} and a new --measurement, because stored points get no tag. ` +
+        `If the file corrects those points, add ${LAST}`
+    // It has no `answers`, because a pasted command would either lose the old values or store a correction beside them.
+    return new TableFault(
+      `${table.path}: the row with ${cell} at ${time} would replace a point of ${measurement} that has ${shown(stored)}. ${advice}`,
+    )
+  }
+}
+
+/** Conditions that spare reading the other series of a large measurement. */
+function tagConditions({ series }: HeldRows): string[] {
+  return series[0].flatMap(([key]) => {
+    const values = new Set(series.map((tags) => tags.find(([other]) => other === key)?.[1] ?? ''))
+    if (values.size > TAG_VALUES_MAX) return []
+    return `(${[...values].map((value) => `${quoteName(key)}::tag = ${quoteText(value)}`).join(' OR ')})`
+  })
+}
