@@ -1,7 +1,7 @@
 /** Reads a file or stdin as bytes, unpacks gzip, and counts how many bytes have been read. */
 
 import { createReadStream, existsSync, fstatSync, statSync } from 'node:fs'
-import type { Readable } from 'node:stream'
+import { pipeline, type Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { ClientError } from '../../client/client-error.js'
 import { archiveOf } from './archive-of.js'
@@ -42,14 +42,13 @@ export function openInput(path: string): Input {
   const byteCount = isPipe(path) ? null : statSync(path).size
   const source: Readable = path === '-' ? process.stdin : createReadStream(path, { highWaterMark: PIECE_BYTES })
   let readCount = 0
-  const counted = count(source, (bytes) => {
-    readCount += bytes
-  })
-  return {
-    pieces: withoutMark(unpackIfGzip(withWholeStart(counted), path), path),
-    byteCount,
-    readCount: () => readCount,
+  async function* counted(): AsyncGenerator<Buffer> {
+    for await (const piece of source as AsyncIterable<Buffer>) {
+      readCount += piece.length
+      yield piece
+    }
   }
+  return { pieces: withoutMark(unpackIfGzip(counted(), path), path), byteCount, readCount: () => readCount }
 }
 
 /** Like `openInput`, and converts UTF-16, which Windows PowerShell writes, to UTF-8. */
@@ -59,83 +58,49 @@ export function openUtf8Input(path: string): Input {
 }
 
 async function* asUtf8(pieces: AsyncGenerator<Buffer>): AsyncGenerator<Buffer> {
-  const first = await pieces.next()
-  if (first.done === true) return
-  const all = (async function* () {
-    yield first.value
-    yield* pieces
-  })()
-  const encoding = encodingOfStart(first.value)
-  if (encoding === 'utf-8') yield* all
-  else for await (const text of decodeText(all, encoding)) yield Buffer.from(text)
+  const start = await takeStart(pieces)
+  const encoding = encodingOfStart(start)
+  if (encoding === 'utf-8') yield* joined(start, pieces)
+  else for await (const text of decodeText(joined(start, pieces), encoding)) yield Buffer.from(text)
 }
 
 const BYTE_ORDER_MARK = Buffer.of(0xef, 0xbb, 0xbf)
 
 /** Removes the byte order mark that some editors write: it is no part of the first measurement's name. Refuses archives. */
 async function* withoutMark(pieces: AsyncGenerator<Buffer>, path: string): AsyncGenerator<Buffer> {
-  const first = await pieces.next()
-  if (first.done === true) return
-  const archive = archiveOf(first.value)
+  const start = await takeStart(pieces)
+  const archive = archiveOf(start)
   if (archive !== null) throw new ClientError('rejected', `${path} is ${archive.what}`, { hint: archive.hint })
-  const isMarked = first.value.subarray(0, 3).equals(BYTE_ORDER_MARK)
-  yield isMarked ? first.value.subarray(3) : first.value
-  yield* pieces
-}
-
-async function* count(source: Readable, onBytes: (byteCount: number) => void): AsyncGenerator<Buffer> {
-  for await (const piece of source) {
-    onBytes((piece as Buffer).length)
-    yield piece as Buffer
-  }
-}
-
-/** The first bytes decide how the input is read, and a pipe may deliver them one by one. */
-async function* withWholeStart(pieces: AsyncGenerator<Buffer>): AsyncGenerator<Buffer> {
-  let start = Buffer.alloc(0)
-  while (start.length < START_BYTES_MIN) {
-    const next = await pieces.next()
-    if (next.done === true) break
-    start = Buffer.concat([start, next.value])
-  }
-  if (start.length > 0) yield start
-  yield* pieces
+  yield* joined(start.subarray(0, 3).equals(BYTE_ORDER_MARK) ? start.subarray(3) : start, pieces)
 }
 
 /** Recognises gzip by the first bytes, not by the name. */
 async function* unpackIfGzip(pieces: AsyncGenerator<Buffer>, path: string): AsyncGenerator<Buffer> {
-  const first = await pieces.next()
-  if (first.done === true) return
-  if (!(first.value[0] === 0x1f && first.value[1] === 0x8b)) {
-    yield first.value
-    yield* pieces
-    return
-  }
-  const gunzip = createGunzip({ chunkSize: PIECE_BYTES })
-  const feeding = feed(gunzip, first.value, pieces)
+  const start = await takeStart(pieces)
+  if (start[0] !== 0x1f || start[1] !== 0x8b) return yield* joined(start, pieces)
   try {
-    for await (const piece of gunzip) yield piece as Buffer
+    // A failure of the pipeline destroys its last stream, and so it is thrown here.
+    yield* pipeline(joined(start, pieces), createGunzip({ chunkSize: PIECE_BYTES }), () => {})
   } catch (cause) {
     const { code = '', message } = cause as NodeJS.ErrnoException
     if (!code.startsWith('Z_')) throw cause
     const hint = 'the file is damaged or truncated: copy it again, and test it with gzip -t'
     throw new ClientError('rejected', `cannot read ${path}: ${message}`, { hint, cause })
   }
-  await feeding
 }
 
-async function feed(
-  gunzip: ReturnType<typeof createGunzip>,
-  first: Buffer,
-  rest: AsyncIterable<Buffer>,
-): Promise<void> {
-  try {
-    gunzip.write(first)
-    for await (const piece of rest) {
-      if (!gunzip.write(piece)) await new Promise((resolve) => gunzip.once('drain', resolve))
-    }
-    gunzip.end()
-  } catch (error) {
-    gunzip.destroy(error as Error)
+/** The first bytes decide how the input is read, and a pipe may deliver them one by one. */
+async function takeStart(pieces: AsyncGenerator<Buffer>): Promise<Buffer> {
+  let start = Buffer.alloc(0)
+  while (start.length < START_BYTES_MIN) {
+    const next = await pieces.next()
+    if (next.done === true) break
+    start = Buffer.concat([start, next.value])
   }
+  return start
+}
+
+async function* joined(start: Buffer, rest: AsyncGenerator<Buffer>): AsyncGenerator<Buffer> {
+  if (start.length > 0) yield start
+  yield* rest
 }

@@ -1,5 +1,6 @@
 /** Makes a short form of the values of a row, to compare it with another row: `| field u32 | hash u32 |` for each value. */
 
+import { crc32 } from 'node:zlib'
 import { type FieldColumn, isValid } from '../../../engine/index.js'
 
 export class ValueHashes {
@@ -37,17 +38,10 @@ export function readHashes(bytes: Uint8Array): Map<number, number> {
 }
 
 function hasherOf(field: FieldColumn): (row: number) => number {
-  if (field.type === 'string') return (row) => hashOfText(field.values[row])
+  if (field.type === 'string') return (row) => crc32(field.values[row])
   if (field.type === 'boolean') return (row) => field.values[row]
   const halves = new Uint32Array(field.values.buffer, field.values.byteOffset, 2 * field.values.length)
   return (row) => halves[2 * row] ^ mix(halves[2 * row + 1])
-}
-
-/** FNV-1a. */
-function hashOfText(text: string): number {
-  let hash = 0x811c9dc5
-  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193)
-  return hash
 }
 
 /** The last steps of MurmurHash3: every bit of the input changes half of the result's. */

@@ -12,7 +12,7 @@ const NUMBER_SHARE = 0.1
 /** Throws `TableFault` for a column with both numbers and texts, because either of them may be the mistake. */
 export function refuseWords(question: FieldQuestion, profile: ColumnProfile, sign: DecimalSign): void {
   const odd = profile.firstText(sign)
-  const texts = profile.textCount(sign)
+  const texts = profile.wordCount || profile.textCount(sign)
   const total = profile.wordCount + profile.numberCount
   if (odd === null || profile.numberCount < total * NUMBER_SHARE) return
   const answers = ['float', 'string'].map((type) => mapTo(question, question.field, type))

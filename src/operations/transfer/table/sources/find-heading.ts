@@ -178,13 +178,8 @@ function countFilled(row: readonly Cell[]): number {
   return row.filter((cell) => cell !== null && cell !== '').length
 }
 
-export function usualWidth(rows: readonly (readonly Cell[])[]): number {
-  const counts = new Map<number, number>()
-  for (const row of rows) counts.set(row.length, (counts.get(row.length) ?? 0) + 1)
-  let usual = 0
-  for (const [width, count] of counts) {
-    const best = counts.get(usual) ?? 0
-    if (count > best || (count === best && width > usual)) usual = width
-  }
-  return usual
+/** The most frequent length of the rows; of equally frequent ones, the greatest. */
+export function usualWidth(rows: Rows): number {
+  const groups = [...Map.groupBy(rows, ({ length }) => length)]
+  return groups.sort(([a, some], [b, others]) => others.length - some.length || b - a)[0]?.[0] ?? 0
 }
