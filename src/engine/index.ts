@@ -144,6 +144,7 @@ export {
 } from './metadata/buckets/mappings.js'
 export { freeDatabaseName, placeOfBucket } from './metadata/buckets/place-bucket.js'
 export type { RemovalBounds } from './metadata/cluster-state.js'
+export { makeLoginSecrets } from './metadata/login-secrets.js'
 export type {
   Database,
   MetaCommand,

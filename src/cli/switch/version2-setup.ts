@@ -125,7 +125,7 @@ async function saveLogin(login: { token: string; org: string }, { config, report
 async function applySetup(request: SetupRequest, { engine, reporter }: SetupCall): Promise<string> {
   const { org = '', bucket, retentionNs } = request
   const { users } = engine.catalog.meta
-  const { admin, token, value, warnings } = await makeFirstLogins(request, users)
+  const { admin, token, value, warnings } = await makeFirstLogins(request, engine)
   await engine.applyMeta({ kind: 'become-version-2', organization: org })
   await nameCopiedPolicies(engine)
   if (users.has(admin.name)) {

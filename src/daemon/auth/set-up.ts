@@ -5,12 +5,10 @@ import {
   EMPTY_META_STATE,
   type Engine,
   HyperbyteError,
-  hashPassword,
   JWT_TOLERANCE_MS,
-  type MetaState,
+  makeLoginSecrets,
   planBucket,
   requireSetupAllowed,
-  SALT_BYTES,
   type Token,
 } from '../../engine/index.js'
 import { hashTokenValue, isShortToken, makeTokenValue, randomId } from './token-value.js'
@@ -53,7 +51,7 @@ export async function setUp(engine: Engine, request: SetupRequest): Promise<Setu
   requireSetupAllowed(engine.catalog.meta)
   checkSetup(request)
   const { org = '', bucket, retentionNs } = request
-  const { admin, token, value, warnings } = await makeFirstLogins(request, EMPTY_META_STATE.users)
+  const { admin, token, value, warnings } = await makeFirstLogins(request, engine)
   const {
     name,
     policy: { alias, ...policy },
@@ -66,12 +64,12 @@ export async function setUp(engine: Engine, request: SetupRequest): Promise<Setu
 }
 
 /** The admin and the token of a setup. `value` is the token's secret. */
-export async function makeFirstLogins({ username, password, token: chosen }: SetupRequest, users: MetaState['users']) {
+export async function makeFirstLogins({ username, password, token: chosen }: SetupRequest, { catalog }: Engine) {
   const value = chosen || makeTokenValue()
   // Users and tokens share one namespace.
   let name = 'setup'
-  while (name === username || users.has(name)) name += '-token'
-  const passwordHash = await hashPassword(password || makeTokenValue(), randomBytes(SALT_BYTES))
+  while (name === username || catalog.meta.users.has(name)) name += '-token'
+  const secrets = await makeLoginSecrets(password || makeTokenValue(), catalog, randomBytes)
   const createdMs = Date.now()
   const token: Token = {
     name,
@@ -82,6 +80,6 @@ export async function makeFirstLogins({ username, password, token: chosen }: Set
     description: `${username}'s Token`,
   }
   const warning = `the token ${name} is short, so it may be guessed; replace it with hyperbyte token create`
-  const admin = { name: username, passwordHash, jwtsAfterMs: createdMs - JWT_TOLERANCE_MS }
+  const admin = { name: username, ...secrets, jwtsAfterMs: createdMs - JWT_TOLERANCE_MS }
   return { admin, token, value, warnings: isShortToken(value) ? [warning] : [] }
 }

@@ -266,7 +266,7 @@ export interface SetUp {
   readonly alias: BucketAlias
   /** Makes it a server of version 2. Absent in the logs of 0.7.0. */
   readonly organization?: string
-  readonly admin: Pick<User, 'name' | 'passwordHash' | 'jwtsAfterMs'>
+  readonly admin: Pick<User, 'name' | 'passwordHash' | 'scram' | 'jwtsAfterMs'>
   readonly token: Token
 }
 

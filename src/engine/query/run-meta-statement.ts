@@ -6,9 +6,9 @@
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import type { Statement } from '../influxql/ast.js'
+import { makeLoginSecrets } from '../metadata/login-secrets.js'
 import { JWT_TOLERANCE_MS, type MetaCommand, type MetaState } from '../metadata/meta-state.js'
-import { hashPassword, SALT_BYTES, verifyPassword } from '../metadata/password-hash.js'
-import { makeScramVerifier } from '../metadata/scram-verifier.js'
+import { verifyPassword } from '../metadata/password-hash.js'
 import { requireOtherAdmin } from '../metadata/tokens.js'
 import { planCreateContinuousQuery, planDropContinuousQuery } from './ddl/plan-continuous-query-change.js'
 import { planCreateDatabase, planDropDatabase } from './ddl/plan-database-change.js'
@@ -228,11 +228,5 @@ function inDatabase<S extends { readonly database: string }>(statement: S, conte
 }
 
 function passwordsOf({ randomBytes, catalog }: MetaStatementContext): Passwords {
-  return {
-    hash: async (password) => ({
-      passwordHash: await hashPassword(password, randomBytes(SALT_BYTES)),
-      ...(catalog.isScramStored && { scram: await makeScramVerifier(password, randomBytes(SALT_BYTES)) }),
-    }),
-    verify: verifyPassword,
-  }
+  return { hash: (password) => makeLoginSecrets(password, catalog, randomBytes), verify: verifyPassword }
 }

@@ -125,6 +125,17 @@ test('a password without a verifier gets one at its next login over HTTP, unless
   expect(await stateOf(postgres.connect({ user: 'eve', password: 'one' }))).toBe('no error')
 })
 
+test('the admin of a setup can log in at once', async () => {
+  const db = await openTestEngine({ isScramWanted: true })
+  onTestFinished(() => db.remove())
+  await db.ask('DROP DATABASE db')
+  const own = await openTestPostgres(db, { isAuthEnabled: true })
+  onTestFinished(() => own.close())
+  const order = { username: 'ops', password: 'long-enough', org: 'solar', bucket: 'raw' }
+  await fetch(`${own.httpUrl}/api/v2/setup`, { method: 'POST', body: JSON.stringify(order) })
+  expect(await stateOf(own.connect({ user: 'ops', password: order.password, database: 'raw' }))).toBe('no error')
+})
+
 test('a password gets no verifier while the listener is off', async () => {
   const db = await openTestEngine()
   onTestFinished(() => db.remove())
