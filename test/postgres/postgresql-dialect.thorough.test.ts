@@ -47,6 +47,18 @@ test.each([
     '-19.5|-9.75|2|NULL',
   ],
   ['SELECT user', 'ann'],
+  [
+    `SELECT t AT TIME ZONE z, t::timestamp AT TIME ZONE z, date_trunc('day', t, z), date_trunc('hour', t, z)
+     FROM (VALUES ('Europe/Berlin'), ('asia/kolkata'), ('utc'), (NULL)) v(z), (SELECT timestamptz '2025-03-30 22:10Z') w(t)`,
+    [
+      '2025-03-31 00:10:00|2025-03-30 20:10:00+00|2025-03-30 22:00:00+00|2025-03-30 22:00:00+00',
+      '2025-03-31 03:40:00|2025-03-30 16:40:00+00|2025-03-30 18:30:00+00|2025-03-30 21:30:00+00',
+      '2025-03-30 22:10:00|2025-03-30 22:10:00+00|2025-03-30 00:00:00+00|2025-03-30 22:00:00+00',
+      'NULL|NULL|NULL|NULL',
+    ].join('; '),
+  ],
+  ["SELECT now() AT TIME ZONE NULL::text, date_trunc('day', now(), NULL)", 'NULL|NULL'],
+  ['SELECT count(*) FROM pg_catalog.pg_statio_all_tables', '0'],
   ["SELECT '中' ~* '[[:upper:]]', '中' ~* '[^[:lower:]]', '中' ~ '[[:upper:]]', 'U' ~* '[:upper:]'", 't|f|f|t'],
   ['SELECT count(n.*), count(n), count(*) FROM generate_series(12, 13) e LEFT JOIN net_io n ON errs = e', '1|1|2'],
   ["SELECT current_setting('default_table_access_method')", 'heap'],
@@ -366,4 +378,8 @@ test.each([
   ['CREATE TEMPORARY VIEW probe AS SELECT host FROM net_io', '25006'],
 ])('%s gets SQLSTATE %s', async (text, state) => {
   expect(await stateOf(answer(text))).toBe(state)
+})
+
+test.each(['IST', 'UTC+2', '+05', 'Europe/Nowhere'])('a column cannot give the zone %s', async (zone) => {
+  await expect(answer(`SELECT now() AT TIME ZONE z FROM (VALUES ('${zone}')) v(z)`)).rejects.toThrow(/time ?zone/i)
 })

@@ -85,6 +85,8 @@ export const EMPTY_IN_PG_CATALOG: Readonly<Record<string, string>> = {
   pg_stat_user_indexes: `relid:int indexrelid:int schemaname relname indexrelname idx_scan:bigint idx_tup_read:bigint
     idx_tup_fetch:bigint`,
   pg_stat_user_tables: TABLE_STATISTICS,
+  pg_statio_all_tables: `relid:int schemaname relname heap_blks_read:bigint heap_blks_hit:bigint idx_blks_read:bigint idx_blks_hit:bigint
+    toast_blks_read:bigint toast_blks_hit:bigint tidx_blks_read:bigint tidx_blks_hit:bigint`,
   pg_statistic_ext: `oid:int stxrelid:int stxname stxnamespace:int stxowner:int stxstattarget:int stxkeys:int[] stxkind:text[]
     stxexprs`,
   pg_stats: `schemaname tablename attname inherited:bool null_frac:real avg_width:int n_distinct:real most_common_vals

@@ -14,6 +14,7 @@ import {
   monthsOf,
   offsetOf,
   part,
+  type RowZone,
   toLocal,
 } from '../time/time-sql.js'
 import { inexact, ofUnits } from '../types/numeric.js'
@@ -75,7 +76,7 @@ export function extractField(written: string, { type, sql }: Value, zone: Zone):
 }
 
 /** A time below a day keeps its offset, so the hour that the clocks repeat makes two buckets. */
-export function truncateMoment(written: string, { type, sql }: Value, zone: Zone): string {
+export function truncateMoment(written: string, { type, sql }: Pick<Value, 'type' | 'sql'>, zone: RowZone): string {
   const unit = requireUnit(written, type)
   if (type === 'timestamp') return truncateLocal(unit, sql)
   const micros = MICROS_OF_UNIT[unit]

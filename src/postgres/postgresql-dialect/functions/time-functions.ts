@@ -2,7 +2,7 @@
 
 import { toLocalMicros, type Zone, zoneOfLiteral, zoneOfText } from '../../values/time-zones.js'
 import { DAY_MICROS, EPOCH_MICROS } from '../../values/types.js'
-import { placedError } from '../placed-error.js'
+import { placedError, refusal } from '../placed-error.js'
 import { parseInterval } from '../time/parse-interval.js'
 import { roundHalfEven } from '../time/parse-time.js'
 import {
@@ -14,6 +14,7 @@ import {
   intervalOf,
   microsOf,
   monthsOf,
+  type RowZone,
   spanOf,
   timeOf,
   toLocal,
@@ -148,10 +149,22 @@ function zoneOfInterval(text: string): Zone {
   return { kind: 'fixed', name: text, offsetSeconds: Number(micros / 1_000_000n) }
 }
 
-const inZone = (type: Type, convert: typeof toLocal): Body =>
-  withConstants('the time zone', [0], type, ([text], [zone, time]) =>
-    convert(time.sql, zone.type === 'interval' ? zoneOfInterval(text) : requireZone(zoneOfText(text), text)),
-  )
+/** DuckDB reads abbreviations and offsets in other ways than PostgreSQL. Only those of a literal can be translated. */
+const NAMED_ZONE = failIf(
+  "NOT (contains($1, '/') OR upper($1) = 'UTC')",
+  '22023',
+  'a time zone from a column must be UTC, or a name such as Europe/Berlin',
+  '$1',
+)
+
+function computeInZone(time: Value, zone: Value, make: (time: string, zone: RowZone) => string): string {
+  const text = zone.constant
+  if (typeof text === 'string')
+    return make(time.sql, zone.type === 'interval' ? zoneOfInterval(text) : requireZone(zoneOfText(text), text))
+  if (zone.type === 'interval' && text !== null) throw refusal('an offset must be a literal or a parameter')
+  const name = text === null ? 'NULL::VARCHAR' : fill(NAMED_ZONE, zone.sql)
+  return once([time.sql, name], (moment, sql) => make(moment, { kind: 'computed', sql }))
+}
 
 const localOf = (value: Value, context: Context) => castValue(value, 'timestamp', context).sql
 
@@ -273,10 +286,11 @@ export const TIME_FUNCTIONS: Functions = {
     ([unit], [, time], { zone }) => truncateMoment(unit, time, zone),
   ),
   'date_trunc(text, timestamptz, text) timestamptz': withConstants(
-    'the unit and the time zone',
-    [0, 2],
+    'the unit',
+    [0],
     'timestamptz',
-    ([unit, zone], [, time]) => truncateMoment(unit, time, requireZone(zoneOfText(zone), zone)),
+    ([unit], [, time, zone]) =>
+      computeInZone(time, zone, (sql, own) => truncateMoment(unit, { type: time.type, sql }, own)),
   ),
   'date_trunc(text, interval) interval': withConstants('the unit', [0], 'interval', ([unit], [, { sql }]) =>
     truncateInterval(unit, sql),
@@ -308,8 +322,8 @@ export const TIME_FUNCTIONS: Functions = {
       overlapping,
     ]),
   ),
-  'timezone(T, timestamptz) timestamp for text interval': inZone('timestamp', toLocal),
-  'timezone(T, timestamp) timestamptz for text interval': inZone('timestamptz', fromLocal),
+  'timezone(T, timestamptz) timestamp for text interval': ([zone, time]) => computeInZone(time, zone, toLocal),
+  'timezone(T, timestamp) timestamptz for text interval': ([zone, time]) => computeInZone(time, zone, fromLocal),
   // PostgreSQL rounds after it has moved the origin to 2000.
   'to_timestamp(float8) timestamptz': ([{ sql, constant }]) => {
     const seconds = Number(constant ?? Number.NaN)

@@ -17,14 +17,21 @@ export function part(name: string): string {
   return `datepart('${name}', $1)`
 }
 
+/** Each row may have its own zone. Then `sql` gives its name. */
+export type RowZone = Zone | { readonly kind: 'computed'; readonly sql: string }
+
+function nameOf(zone: Exclude<RowZone, { kind: 'fixed' }>): string {
+  return zone.kind === 'named' ? quoteString(zone.iana) : zone.sql
+}
+
 /** From `timestamptz` to `timestamp`. */
-export function toLocal(sql: string, zone: Zone): string {
-  if (zone.kind === 'named') return `timezone(${quoteString(zone.iana)}, ${sql})`
+export function toLocal(sql: string, zone: RowZone): string {
+  if (zone.kind !== 'fixed') return `timezone(${nameOf(zone)}, ${sql})`
   return `make_timestamp(epoch_us(${sql})${plus(zone.offsetSeconds)})`
 }
 
-export function fromLocal(sql: string, zone: Zone): string {
-  if (zone.kind === 'named') return `timezone(${quoteString(zone.iana)}, ${sql})`
+export function fromLocal(sql: string, zone: RowZone): string {
+  if (zone.kind !== 'fixed') return `timezone(${nameOf(zone)}, ${sql})`
   return `make_timestamptz(epoch_us(${sql})${plus(-zone.offsetSeconds)})`
 }
 
