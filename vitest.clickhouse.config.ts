@@ -12,6 +12,12 @@ const conformance = (shards: string) =>
     env: { HYPERBYTE_TEST_SHARDS: shards, HYPERBYTE_CONFORMANCE: 'recorded' },
   })
 const FORMS = [...(process.env['HYPERBYTE_TEST_CLICKHOUSE'] === undefined ? ['grown'] : []), 'all', 'one']
+// These tests of SQL and of PostgreSQL's clients must give the same answers on two shards.
+const SQL_TESTS = [
+  'engine/sql-query/{run-sql,habits,same-rows.thorough}.test.ts',
+  'postgres/{values,tools.thorough,postgresql-dialect.thorough}.test.ts',
+  'daemon/postgres/{session,same-rows.servers}.test.ts',
+]
 
 export default defineConfig({
   test: {
@@ -26,6 +32,7 @@ export default defineConfig({
     projects: [
       project('clickhouse', { include: ['clickhouse/**/*.test.ts'], maxWorkers: 4 }),
       project('console', { include: ['console/pages.servers.test.ts'], env: { HYPERBYTE_TEST_CONSOLE: 'clickhouse' } }),
+      project('sql', { include: SQL_TESTS, maxWorkers: 4, env: { HYPERBYTE_TEST_ROWS: 'clickhouse' } }),
       ...(process.env['HYPERBYTE_TEST'] === 'long' ? FORMS : FORMS.slice(0, 1)).map(conformance),
     ],
   },

@@ -141,7 +141,7 @@ export class LocalEngine implements Engine, WritePath {
     this.#changes = changes
     this.#flusher = flusher
     this.#disk = disk
-    this.clickhouse = clickhouse ? new ClickHouseRows(state, changes) : null
+    this.clickhouse = clickhouse ? new ClickHouseRows(state, changes, state.duckdbs.duckdb) : null
     this.rows = this.clickhouse ?? parquetRows({ state, changes, deletions, disk }, flusher)
     this.catalog = makeCatalog(state, this.rows)
     const holds: ExpiryHolds = {

@@ -15,7 +15,7 @@ const GROWING = { ...PLAN, name: 'growing', generate: generateGrowingHistory, fi
 const OTHER_RESTORES = RESTORES.filter((how) => how !== 'into').map((how) => `restore-${how}` as const)
 
 const CLICKHOUSE: World = {
-  lacks: ['views', 'sql', 'feed', 'repairs', 'tier', 'lose', 'switch-layout', ...OTHER_RESTORES],
+  lacks: ['views', 'feed', 'repairs', 'tier', 'lose', 'switch-layout', ...OTHER_RESTORES],
   open: async (place, fill) => {
     const database = TestDatabase.shared(place.seed % 2 === 0 ? 'one' : 'all')
     onTestFinished(() => database.drop())

@@ -54,7 +54,12 @@ export const IN_SPANS = {
   searchedFileShareMax: 1,
 }
 
+/** HYPERBYTE_TEST_ROWS=clickhouse keeps the rows on two shards of the shared ClickHouse. */
 export async function openTestEngine(options: Partial<EngineOptions> = {}, open = openEngine): Promise<TestEngine> {
+  if (process.env['HYPERBYTE_TEST_ROWS'] === 'clickhouse') {
+    const { TestDatabase } = await import('../clickhouse/test-database.js')
+    options = { ...TestDatabase.shared('all').engineOptions(), ...options }
+  }
   const dataDir = await mkdtemp(path.join(tmpdir(), 'hyperbyte-test-'))
   const test = await openAt(dataDir, options, open)
   await test.ask('CREATE DATABASE db', '')

@@ -6,6 +6,7 @@ import { seededRandom } from '../support/random.js'
 import { openTestEngine, TEST_NOW_NS, type TestEngine } from './open-test-engine.js'
 import { ask, encodeEvents, requestOf } from './query/ask.js'
 import { MemoryDatabase } from './query/memory-database.js'
+import { askSql } from './sql-query/ask-sql.js'
 
 const DAY_NS = 86_400_000_000_000n
 
@@ -155,6 +156,59 @@ export function testRowStore(
     }
     await db.ask('DROP DATABASE db; CREATE DATABASE db')
     expect(await db.ask('SELECT * FROM m')).toEqual([])
+  })
+
+  test('a DELETE that names its policy frees the types in the shard groups that it covers, and in no others', async () => {
+    const db = await open()
+    const [cut, covered, later] = [4n, 11n, 18n].map((day) => day * DAY_NS)
+    await db.ask('CREATE RETENTION POLICY other ON db DURATION INF REPLICATION 1')
+    await db.write(`m v=1i ${cut + 1n}\nm v=2i ${covered}\nm v=3i ${later}\nn v=4i ${covered}`)
+    await db.write(`m v=5i ${covered}`, 'db', 'other')
+    await db.ask(`DELETE FROM autogen.m WHERE time > ${cut} AND time < ${later}`)
+    for (const _ of ['before', 'after']) {
+      await db.write(`m v=2.5 ${covered}`)
+      for (const line of [`m v=0.5 ${cut}`, `m v=0.5 ${later}`, `n v=0.5 ${covered}`, `m v=1i ${covered}`])
+        await expect(db.write(line), line).rejects.toThrow('field type conflict')
+      await expect(db.write(`m v=0.5 ${covered}`, 'db', 'other')).rejects.toThrow('field type conflict')
+      expect(await db.ask('SELECT v FROM m')).toEqual([`m | time=${covered} v=2.5`, `m | time=${later} v=3`])
+      await db.restart()
+    }
+  })
+
+  test('SQL has each point, also without a value of the fields that it names', async () => {
+    const db = await open()
+    const wide = Array.from({ length: 30 }, (_, i) => `w${i}=${i}i`).join()
+    await db.write(`m,h=a v=1.5 -1500\nm,h=a s="x" 2000\nm ${wide} 3000\nm,h=b v="text" ${20n * DAY_NS}`)
+    expect(await askSql(db.engine, 'SELECT epoch_us(time), h, v FROM m ORDER BY time')).toEqual([
+      ['-2', 'a', 1.5],
+      ['2', 'a', null],
+      ['3', null, null],
+      [`${(20n * DAY_NS) / 1000n}`, 'b', null],
+    ])
+    expect(await askSql(db.engine, 'SELECT count(*) FROM m')).toEqual([['4']])
+    expect(await askSql(db.engine, 'SELECT w29, "v~string" FROM (SELECT * FROM m) ORDER BY ALL LIMIT 2')).toEqual([
+      ['29', null],
+      [null, 'text'],
+    ])
+  })
+
+  test('SQL refuses an unsigned value that a column of integers cannot hold', async () => {
+    const db = await open()
+    await db.write(`m v=-1i 0\nm v=2u ${20n * DAY_NS}`)
+    expect(await askSql(db.engine, 'SELECT sum(v)::BIGINT FROM m')).toEqual([['1']])
+    await db.write(`m v=18446744073709551615u ${20n * DAY_NS + 1n}`)
+    await expect(askSql(db.engine, 'SELECT sum(v) FROM m')).rejects.toThrow('an unsigned value beyond BIGINT')
+  })
+
+  test('SQL finds the rows at both ends of a large table, also among equal times', async () => {
+    const db = await open()
+    await db.write(
+      Array.from({ length: 7000 }, (_, i) => `m,h=${i % 700} v=${i}i ${Math.floor(i / 700)}000`).join('\n'),
+    )
+    const valuesOf = async (rest: string) => (await askSql(db.engine, `SELECT v FROM m ${rest}`)).flat().map(Number)
+    expect(await valuesOf('ORDER BY time DESC, v LIMIT 1 OFFSET 1400')).toEqual([4900])
+    expect(await valuesOf('ORDER BY time, v DESC LIMIT 1 OFFSET 1400')).toEqual([2099])
+    expect(await valuesOf('WHERE v < 2 ORDER BY time DESC, v LIMIT 5')).toEqual([0, 1])
   })
 
   test('an expired shard group takes its rows, series and types, and leaves the rest of its day', async () => {

@@ -1,13 +1,13 @@
 /**
  * Answers scans and aggregates from ClickHouse. LIMIT, `first` and `last` ask for 1, 4, 16, … days from the near end, until each group has enough.
- * When ClickHouse lacks the memory for a function, the operators get its rows. All statements sort, so they fail before their first row.
+ * When ClickHouse lacks the memory for a function, the operators get its rows. All statements for InfluxQL sort, so they fail before their first row.
  */
 
-import { HyperbyteError } from '../domain/errors.js'
 import { earlier, intersection, rangeAround, type TimeRange } from '../domain/time-range.js'
 import { DAY_NS } from '../domain/time-units.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import { startStream } from '../domain/work/start-stream.js'
+import type { Duckdb } from '../duckdb/duckdb.js'
 import { throwIfEnded } from '../query/pace.js'
 import {
   type AggregateRequest,
@@ -22,7 +22,9 @@ import {
 import type { Metadata } from '../state/engine-metadata.js'
 import { pacer } from '../storage/pacer.js'
 import { searchEnds, searchRows, wantsOnlyEnds } from '../storage/search-spans.js'
+import type { OpenRelation, RelationRequest } from '../storage/sql/open-relation.js'
 import { aggregateValues } from './aggregate-values.js'
+import { copyRelation } from './copy-relation.js'
 import { scanValues } from './scan-values.js'
 import { READ_SETTINGS, type Read } from './select-values.js'
 import { ClickHouseError } from './server.js'
@@ -41,11 +43,13 @@ export class ClickHouseReader implements Scanner {
   readonly #state: Metadata
   readonly #pause: () => Promise<void>
   readonly #servers: Servers
+  readonly #duckdb: Duckdb
 
-  constructor(state: Metadata, servers: Servers) {
+  constructor(state: Metadata, servers: Servers, duckdb: Duckdb) {
     this.#state = state
     this.#pause = pacer(state.options.monotonicMs)
     this.#servers = servers
+    this.#duckdb = duckdb
   }
 
   async *scan(asked: ScanRequest, signal: EndSignal, onPlan?: OnPlan): AsyncGenerator<GroupRows> {
@@ -89,12 +93,10 @@ export class ClickHouseReader implements Scanner {
     return started
   }
 
-  async openRelation(): Promise<never> {
-    const view = `${this.#state.options.clickhouse!.database}.readable`
-    throw new HyperbyteError(
-      'unsupported',
-      `SQL needs storage.engine = "parquet": use InfluxQL, or query the view ${view} in ClickHouse`,
-    )
+  openRelation(request: RelationRequest, signal: EndSignal): Promise<OpenRelation> {
+    const { pause } = this.#open(request, signal)
+    const runtime = this.#state.runtime(request.table.database)
+    return copyRelation({ duckdb: this.#duckdb, runtime, pause, scan: (points) => this.scan(points, signal) }, request)
   }
 
   /**
@@ -126,7 +128,7 @@ export class ClickHouseReader implements Scanner {
     return { ...request, range: intersection(range, stored.reduce<TimeRange>(rangeAround, stored[0])) }
   }
 
-  #open({ table }: ScanRequest, signal: EndSignal): Read {
+  #open({ table }: Pick<ScanRequest, 'table'>, signal: EndSignal): Read {
     const { seriesTable } = this.#state.runtime(table.database)
     const servers = this.#servers
     const policy = this.#state.policy(table.database, table.retentionPolicy)?.id ?? 0n

@@ -9,9 +9,10 @@
 import pLimit from 'p-limit'
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME } from '../domain/time-range.js'
+import type { Duckdb } from '../duckdb/duckdb.js'
 import { makePolicyId, policyIdsOf } from '../metadata/clickhouse-changes.js'
-import type { MetaCommand } from '../metadata/meta-state.js'
-import { allRowsOf } from '../metadata/row-removals.js'
+import { FIRST_LEVEL, FREED_TYPES_LEVEL, type MetaCommand } from '../metadata/meta-state.js'
+import { allRowsOf, withFreedTypes } from '../metadata/row-removals.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import type { MetadataChanges } from '../mutations/metadata-changes.js'
 import { rowsOfGroup } from '../mutations/row-deletions.js'
@@ -104,7 +105,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
   #timer: NodeJS.Timeout | undefined
   #loggedFault: string | null = null
 
-  constructor(state: Metadata, changes: MetadataChanges) {
+  constructor(state: Metadata, changes: MetadataChanges, duckdb: Duckdb) {
     const servers = new Servers(state.options.clickhouse!, () => state.meta.clickhouse?.shardCount ?? 1)
     const meta = new StoredMeta(servers, () => state.meta)
     const mirror = new NameMirror(state, servers)
@@ -118,7 +119,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
     this.#inserts = new Inserts(state, servers, this.#listing, new Placement({ state, changes, servers, meta }))
     this.#removals = removals
     this.#masks = new DeletedMasks(servers, state.options.monotonicMs)
-    this.reader = new ClickHouseReader(state, servers)
+    this.reader = new ClickHouseReader(state, servers, duckdb)
     this.backups = tableBackupsOf({ state, servers, meta })
     const growing = pLimit(1)
     this.addShards = (isDryRun) => growing(() => addShards({ state, changes, servers, meta }, isDryRun))
@@ -127,8 +128,12 @@ export class ClickHouseRows implements RowStore, SharedNames {
       applyMeta,
       numberShardGroups: () => numberShardGroups(state, applyMeta),
       dropMeasurement: (database, measurement) => removals.remove({ ...allRowsOf(database), measurement }),
-      deleteRows: (each, everywhere) =>
-        state.options.agreement ? removals.remove(everywhere()) : removals.delete(each),
+      deleteRows: (each, everywhere) => {
+        const isAlone = state.options.agreement === undefined
+        const canFree = isAlone || (state.meta.level ?? FIRST_LEVEL) >= FREED_TYPES_LEVEL
+        const rows = canFree ? withFreedTypes(everywhere()) : everywhere()
+        return isAlone && !rows.isDrop ? removals.delete(each) : removals.remove(rows)
+      },
       dropShard: async (id) => {
         const group = numberedGroupOf(state, Number(id))
         if (group !== undefined) await removals.remove(rowsOfGroup(group))

@@ -197,9 +197,10 @@ export class NameMirror {
     if (policies.length === 0) return
     const ids = policies.map(([id]) => id)
     const forget = (): void => {
-      const [[, { runtime }]] = policies
-      if (measurement !== '') runtime.fieldTypes.removeMeasurement(measurement)
-      else for (const [, { name }] of policies) runtime.fieldTypes.removeIn(name, range)
+      for (const [, { runtime, name }] of policies) {
+        if (measurement === '') runtime.fieldTypes.removeIn(name, range)
+        else runtime.fieldTypes.removeFrom(name, measurement, range)
+      }
     }
     await this.#replaceTypes(conditionOf(ids, rows), isDrop ? forget : null)
     if (isDrop && measurement === '' && retentionPolicy !== '') await this.#forgetShardGroups(rows)

@@ -10,6 +10,7 @@ import { ALL_TIME, intersects, rangeAround } from '../domain/time-range.js'
 import { finishWith } from '../domain/work/steps.js'
 import { epochOf } from '../metadata/clickhouse-changes.js'
 import type { Renewal } from '../metadata/clickhouse-state.js'
+import { isWithin } from '../metadata/field-types.js'
 import { seriesMeant } from '../metadata/leave-out-removed.js'
 import type { RetentionPolicy } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
@@ -182,7 +183,8 @@ export class Removals {
       for (const some of [groups.slice(0, 1), groups.slice(1, -1), groups.slice(1).slice(-1)]) {
         if (some.length === 0) continue
         const range = { startNs: some[0].startNs, endNs: some.at(-1)!.endNs }
-        await this.#unlist({ ...rows, retentionPolicy: policy.name, range }, policy, epoch, ids)
+        const isDrop = rows.isDrop && isWithin(range, rows.range)
+        await this.#unlist({ ...rows, retentionPolicy: policy.name, range, isDrop }, policy, epoch, ids)
       }
     }
     await this.#announce(rows, 'end')

@@ -10,9 +10,14 @@ import type { Read } from './select-values.js'
 import { COLUMN_COUNT_MAX, isReadBy, JOIN_ON_SHARDS, type Selection, selectValues } from './select-values.js'
 import { indexFields, spreadValues, VALUE_LISTS } from './spread-values.js'
 
+export interface PointScan extends ScanRequest {
+  /** A point counts if any of `fields` has a value, also one that is not returned. Without a limit, the rows come in any order. */
+  readonly wantsEveryPoint?: true
+}
+
 const BEST_FIRST = { min: 'ASC', max: 'DESC' } as const
 
-export async function* scanValues(read: Read, request: ScanRequest): AsyncGenerator<GroupRows> {
+export async function* scanValues(read: Read, request: PointScan): AsyncGenerator<GroupRows> {
   const selection = await finishWith(selectValues(read.source, request, true), read.pause)
   const { rowLimitPerGroup, outputFieldCount, ranking, range } = request
   const isRanked = ranking !== undefined && selection.filter !== undefined
@@ -71,7 +76,7 @@ function isWide(request: ScanRequest, selection: Selection): boolean {
   return selection.hasManyFields && readFields(request, selection).length > COLUMN_COUNT_MAX
 }
 
-function compileScan(request: ScanRequest, selection: Selection): string {
+function compileScan(request: PointScan, selection: Selection): string {
   const { withAliases, filter, hasManyFields } = selection
   const isFiltered = filter !== undefined
   const peak = isFiltered ? request.peak : undefined
@@ -79,8 +84,9 @@ function compileScan(request: ScanRequest, selection: Selection): string {
   const order = peak ? `f0 ${BEST_FIRST[peak]}, time` : `time ${direction}`
   const count = !isFiltered ? 0 : peak ? 1 : Math.min(request.rowLimitPerGroup, Number.MAX_SAFE_INTEGER)
   const isLimitedByGroup = count > 0 && request.groups.length > 1
-  const select = `SELECT ${compilePoints(request, selection, peak ? 1 : decidingFieldCount(request))}
-    ORDER BY g, ${order}, p ${direction} ${count === 0 ? '' : `LIMIT ${count}`}`
+  const decidingCount = request.wantsEveryPoint ? request.fields.length : peak ? 1 : decidingFieldCount(request)
+  const sort = request.wantsEveryPoint && count === 0 ? '' : `ORDER BY g, ${order}, p ${direction}`
+  const select = `SELECT ${compilePoints(request, selection, decidingCount)} ${sort} ${count === 0 ? '' : `LIMIT ${count}`}`
   // LIMIT BY must see the rows of all shards.
   return withAliases(`${select} ${isLimitedByGroup ? 'BY g' : hasManyFields ? JOIN_ON_SHARDS : ''}`, hasManyFields)
 }

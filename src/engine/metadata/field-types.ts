@@ -226,10 +226,12 @@ export class FieldTypes {
     for (const policy of this.#pick(retentionPolicy)) this.#change(policy, [measurement], (table) => table.clear())
   }
 
-  /** Removes the measurement from one shard group. */
-  removeFrom(retentionPolicy: string, group: ShardGroupTypes, measurement: string): void {
-    for (const policy of this.#pick(retentionPolicy))
-      this.#change(policy, [measurement], (table) => table.remove(group))
+  /** Removes the measurement from the shard groups that are completely inside the range. Returns whether it was in any. */
+  removeFrom(retentionPolicy: string, measurement: string, range: TimeRange): boolean {
+    const groups = this.groupsIn(retentionPolicy, measurement, range).filter((group) => isWithin(group, range))
+    for (const group of groups)
+      this.#change(this.#policies.get(retentionPolicy)!, [measurement], (table) => table.remove(group))
+    return groups.length > 0
   }
 
   /** Removes one policy, or all (''). */

@@ -175,6 +175,8 @@ export const AGREED_TYPES_LEVEL = 5
 export const ENDED_ACCESS_LEVEL = 11
 /** From this level on, all nodes know `mark-restoring`, and keep the last backup note of each repository. */
 export const RESTORING_LEVEL = 11
+/** From this level on, all nodes on ClickHouse can forget the types of a measurement in some of its shard groups. */
+export const FREED_TYPES_LEVEL = 11
 /** From this level on, a task keeps 100 runs instead of 10. */
 export const KEPT_RUNS_LEVEL = 11
 

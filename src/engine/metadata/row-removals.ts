@@ -27,6 +27,11 @@ export function freesTypes({
   return retentionPolicy !== '' && measurement !== ''
 }
 
+/** Makes a DELETE a drop if it frees types. */
+export function withFreedTypes(rows: RemovedRows): RemovedRows {
+  return { ...rows, isDrop: rows.condition === null && freesTypes(rows) }
+}
+
 /** The rows that the command removes; null for most commands. */
 export function rowsRemovedBy(command: MetaCommand): RemovedRows | null {
   if (command.kind === 'remove-rows') return command.rows

@@ -172,7 +172,7 @@ export class RowDeletions {
       )
     }
     const retyped = new Set(record.shardGroupId === 0 ? [] : measurements)
-    if (isFreeing && freeTypes(runtime, record)) retyped.add(measurement)
+    if (isFreeing && runtime.fieldTypes.removeFrom(retentionPolicy, measurement, range)) retyped.add(measurement)
     if (record.shardGroupId !== 0) changes.push(this.#forgetShardGroup(runtime, record))
     // The nodes of a cluster must keep the same types, and none knows whether another one still has rows.
     const freesEmptied = isVersion2(this.#state.meta) && !this.#state.hasStamps
@@ -283,7 +283,7 @@ export class RowDeletions {
         if (seriesIndex.seriesCount(measurement) > 0 && (await this.#hasRowsInFiles(table, group.startNs))) continue
         // No pause from here on: a row that came in between would not show the types again.
         if (storage.reader.hasRowsInMemory(table, group)) continue
-        if (isFreeing) freeTypes(runtime, { retentionPolicy, measurement, range: group })
+        if (isFreeing) fieldTypes.removeFrom(retentionPolicy, measurement, group)
         else fieldTypes.setDormant(retentionPolicy, group.startNs, measurement, true)
         isChanged = true
       }
@@ -318,16 +318,6 @@ export class RowDeletions {
 
 function isFreeingTypes(record: DeleteRecord): boolean {
   return record.series === null && freesTypes(record)
-}
-
-/** Removes the types of the measurement from the shard groups that the delete has emptied. Returns whether there were any. */
-function freeTypes(
-  runtime: DatabaseRuntime,
-  { retentionPolicy, measurement, range }: Pick<DeleteRecord, 'retentionPolicy' | 'measurement' | 'range'>,
-): boolean {
-  const groups = runtime.fieldTypes.groupsIn(retentionPolicy, measurement, range).filter((one) => isWithin(one, range))
-  for (const group of groups) runtime.fieldTypes.removeFrom(retentionPolicy, group, measurement)
-  return groups.length > 0
 }
 
 /** Call it in the moment of the record: a flush may have told the registry of a series that has come back since. */

@@ -60,29 +60,28 @@ export async function openTables(parts: TableParts, reading: TableReading, opene
     const condition = tagConditionOf(facts.tables[i], columns, request.parameters)
     const index = catalog.seriesIndex(table.database)
     const series = condition === null ? null : index.seriesByTags(table.measurement, condition, () => false)
-    const allCount = index.seriesCount(table.measurement)
-    const seriesCount = series?.length ?? allCount
-    checkLimit('max-select-series', seriesCount, maxSelectSeries)
+    checkLimit('max-select-series', series?.length ?? index.seriesCount(table.measurement), maxSelectSeries)
     const fields = columns.filter(({ kind }) => kind === 'field')
     const tagKeys = columns.filter(({ kind }) => kind === 'tag').map(({ name }) => name)
-    const countRead = (relation: OpenRelation): number => {
-      // DuckDB does not tell how many rows it reads.
-      const own = Math.round((relation.estimatedRowCount * seriesCount) / Math.max(1, allCount))
-      return query.progress.readRowCount + own
-    }
+    const checkRowCount = (count: number): void =>
+      checkLimit('max-select-point', query.progress.readRowCount + count, maxSelectPoint)
     const demand = readDemand(facts.tables[i], request.parameters)
     const search = demand && {
       end: demand.end,
       isEnough: (part: OpenRelation) => {
-        checkLimit('max-select-point', countRead(part), maxSelectPoint)
+        checkRowCount(part.estimatedRowCount)
         return meetsDemand(parts.duckdb, compileTable(part, columns, facts), demand, reading)
       },
     }
     const range = needsNoRows(facts.tables[i], request.parameters) ? { startNs: 0n, endNs: 0n } : ranges[i]
-    const relation = await parts.openRelation({ table, range, series, fields, tagKeys, search }, query.ending)
+    const relation = await parts.openRelation(
+      { table, range, series, fields, tagKeys, search, checkRowCount },
+      query.ending,
+    )
     opened.relations.push(relation)
-    query.progress.readRowCount = countRead(relation)
-    checkLimit('max-select-point', query.progress.readRowCount, maxSelectPoint)
+    // DuckDB does not tell how many rows it reads.
+    checkRowCount(relation.estimatedRowCount)
+    query.progress.readRowCount += relation.estimatedRowCount
     selects.push(compileTable(relation, columns, facts))
     const rollup = request.isStoredOnly ? null : await findExpired({ table, range, series }, { catalog, pace })
     if (rollup === null) continue

@@ -6,7 +6,7 @@
 import { ALL_TIME } from '../domain/time-range.js'
 import type { MetaCommand } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
-import { allRowsOf, freesTypes } from '../metadata/row-removals.js'
+import { allRowsOf, withFreedTypes } from '../metadata/row-removals.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import { planShardNumbers } from '../metadata/shard-numbers.js'
 import type { MetadataChanges } from '../mutations/metadata-changes.js'
@@ -65,10 +65,7 @@ export function clusterWriter({ state, changes }: WriterParts): Writer {
     numberShardGroups: () => numberShardGroups(state, applyMeta),
     dropMeasurement: (database, measurement, retentionPolicy = '') =>
       remove({ ...allRowsOf(database), retentionPolicy, measurement }),
-    deleteRows: (_, everywhere) => {
-      const rows = everywhere()
-      return remove({ ...rows, isDrop: rows.condition === null && freesTypes(rows) })
-    },
+    deleteRows: (_, everywhere) => remove(withFreedTypes(everywhere())),
     dropShard: async (id) => {
       const group = numberedGroupOf(state, Number(id))
       if (group !== undefined) await remove(rowsOfGroup(group))

@@ -100,7 +100,7 @@ async function writeRounds(nodes: readonly TestEngine[], seed: number, exchange 
   const round = fc.record({ points: fc.array(point, { minLength: 300, maxLength: 400 }), deletion })
   for (const [i, { points, deletion }] of (await fc.sample(round, { numRuns: 5, seed: shiftSeed(seed) })).entries()) {
     for (const node of nodes) await node.engine.flush()
-    if (i === 2) await nodes[0].engine.requireFiles().compact()
+    if (i === 2) await nodes[0].engine.files?.compact()
     for (const [n, node] of nodes.entries())
       await node.write(points.filter((_, j) => j % nodes.length === n).join('\n'))
     await exchange()
@@ -123,7 +123,7 @@ test('with many late rows', { timeout: scaleTimeout(300_000) }, async () => {
 test('after a merge and a restart', { timeout: scaleTimeout(300_000) }, async () => {
   const first = await openTestEngine()
   await writeRounds([first], 2)
-  await first.engine.requireFiles().compact()
+  await first.engine.files?.compact()
   await first.write((await fc.sample(point, { numRuns: 50 })).join('\n'))
   const db = await first.reopen()
   onTestFinished(() => db.remove())

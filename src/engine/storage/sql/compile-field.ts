@@ -67,8 +67,13 @@ function castExpression(sql: string, from: FieldType, to: FieldType): string | n
 }
 
 function checkedInteger(sql: string, name: string): string {
+  return `CASE WHEN ${sql} >= ${HALF_RANGE} THEN ${refuseUnsigned(name)} ELSE ${sql}::BIGINT END`
+}
+
+/** Returns SQL that fails the statement. */
+export function refuseUnsigned(name: string): string {
   const text = `field ${JSON.stringify(name)} has integers, and an unsigned value beyond BIGINT; give it one type with REPAIR … CAST`
-  return `CASE WHEN ${sql} >= ${HALF_RANGE} THEN error(${quoteString(text)}) ELSE ${sql}::BIGINT END`
+  return `error(${quoteString(text)})`
 }
 
 const HALF_RANGE = '9223372036854775808'

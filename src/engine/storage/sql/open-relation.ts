@@ -25,12 +25,14 @@ export interface RelationRequest {
   readonly tagKeys: readonly string[]
   /** Lets the relation have only a part of the range, from `end` on, if that saves cold or large files and `isEnough` accepts it. */
   readonly search: { readonly end: TimeEnd; isEnough(part: OpenRelation): Promise<boolean> } | null
+  /** Throws when the statement may not read so many rows. Storage that copies rows calls it while they arrive. */
+  checkRowCount(count: number): void
 }
 
 export interface OpenRelation {
   /** Has the columns `_series`, `time`, `f0`, `f1`, …, `t0`, `t1`, … Null when there are no rows. */
   readonly sql: string | null
-  /** Of all series, as if rows were evenly spread over time. */
+  /** Of the needed series, as if rows were evenly spread over series and time. */
   readonly estimatedRowCount: number
   readonly hasTimesBefore1970: boolean
   /** The series in memory, which get their tags by a join. */
@@ -77,9 +79,10 @@ export async function openRelation(
       const checked = fields.map((field) => ({ isChecked: true, ...field }))
       sql = compileRelation(set, checked, range, predicate, { tags: { keys: tagKeys, dictionary }, mayStream: true })
     }
+    const share = series ? series.length / Math.max(1, options.seriesCountOf(table.database, table.measurement)) : 1
     return {
       sql,
-      estimatedRowCount: estimateRows(set.sources, range),
+      estimatedRowCount: Math.round(estimateRows(set.sources, range) * share),
       hasTimesBefore1970: set.sources.some((source) => spanOf(source).minNs < 0n),
       dictionaryRowCount,
       recheck: acquired.recheck,
