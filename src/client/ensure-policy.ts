@@ -25,6 +25,8 @@ export interface PolicySettings {
 
 export interface NamedPolicy extends PolicySettings {
   readonly name: string
+  /** It copies a policy from a database with named buckets, so a server that asks gets the answer `NEW BUCKET`. */
+  readonly isOfBuckets?: boolean
 }
 
 export const ENDLESS: PolicySettings = { duration: 'INF', shardDuration: '', isDefault: false }
@@ -43,7 +45,12 @@ export async function ensurePolicy(target: Target, database: string, policy: Nam
   if (existing !== undefined) return existing
   const isDefault = policy.isDefault && !(await defaultPolicyOf(target, database)).isChosen
   const text = `CREATE ${printPolicy(database, policy)}${isDefault ? ' DEFAULT' : ''}`
-  await runStatement(target, text).catch(ignoreConflict)
+  // InfluxDB does not know the clause, and never asks for it.
+  const answer = (error: Error) =>
+    policy.isOfBuckets && error.message.includes('NEW BUCKET')
+      ? runStatement(target, `${text} NEW BUCKET`)
+      : Promise.reject(error)
+  await runStatement(target, text).catch(answer).catch(ignoreConflict)
   return null
 }
 

@@ -20,12 +20,13 @@ import {
   missingUsers,
   type NewUser,
 } from '../../operations/backfill/carry-metadata.js'
-import { type LeftOutView, ViewCarrier } from '../../operations/backfill/carry-views.js'
-import { copyMissing, type MissingOptions } from '../../operations/backfill/copy-missing.js'
+import { type LeftOutView, ViewCarrier, viewsToCreate } from '../../operations/backfill/carry-views.js'
+import { copyChanged, copyMissing, type MissingOptions } from '../../operations/backfill/copy-missing.js'
 import { copyShards } from '../../operations/backfill/files/copy-shards.js'
 import type { FileSource } from '../../operations/backfill/files/file-source.js'
 import type { Followed } from '../../operations/backfill/follow-source.js'
 import { doneSlices, followedUntilMs, type Journal } from '../../operations/backfill/journal.js'
+import { viewsOf } from '../../operations/backfill/list-views.js'
 import { refreshPlan } from '../../operations/backfill/refresh-plan.js'
 import { type RunTally, runBackfill } from '../../operations/backfill/run-backfill.js'
 import type { ServerSource } from '../../operations/backfill/server-source.js'
@@ -126,12 +127,15 @@ export class DatabaseCopy implements Followed {
     // A view needs the raw points of all its buckets, also in shard groups that have begun since the plan.
     if (this.#wantedPlan.views?.length) await this.#refreshPlan(source)
     await this.#carryTheRest(await this.#ready)
-    const late = await copyMissing({ ...(await this.#missingOptions(source)), nowMs: Date.now() })
+    const options = { ...(await this.#missingOptions(source)), nowMs: Date.now() }
+    const late = await copyMissing(options)
     await this.#carryViews()
+    const lacking = await viewsToCreate(options.target, this.targetDatabase, viewsOf(this.#plan))
+    const changed = await copyChanged(lacking, options)
     return {
       ...tally,
-      rowCount: tally.rowCount + late.rowCount,
-      pointCount: tally.pointCount + late.pointCount,
+      rowCount: tally.rowCount + late.rowCount + changed.rowCount,
+      pointCount: tally.pointCount + late.pointCount + changed.pointCount,
     }
   }
 

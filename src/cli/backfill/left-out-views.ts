@@ -12,6 +12,7 @@ export function withLeftOutViews(summary: OperationSummary, leftOut: readonly Le
     name: each.view.name,
     reason: each.reason,
     statement: statementOf(each),
+    ...(each.continuousQueries?.length && { continuous_queries: each.continuousQueries }),
   }))
   return {
     lines: [...summary.lines, ...leftOut.flatMap(describeLeftOutView)],
@@ -21,12 +22,18 @@ export function withLeftOutViews(summary: OperationSummary, leftOut: readonly Le
 }
 
 export function describeLeftOutView(leftOut: LeftOutView): string[] {
-  const { database, view, reason } = leftOut
+  const { database, view, reason, continuousQueries = [] } = leftOut
   if (leftOut.isIncomplete) return [`${view.title} of ${database} is incomplete: ${reason}`]
   return [
     `left out ${view.title} of ${database}: ${reason}`,
     `  copied results are plain points in ${view.targetPolicy}; do not shorten ${view.sourcePolicy} while nothing aggregates it`,
+    ...(view.statement.kind === 'create-rollup'
+      ? [
+          `  queries of ${view.sourcePolicy} do not read them, so a query of expired times must name ${view.targetPolicy}`,
+        ]
+      : []),
     `  the source has: ${statementOf(leftOut)}`,
+    ...continuousQueries.map((text) => `  to go on after the last run: ${text}`),
   ]
 }
 

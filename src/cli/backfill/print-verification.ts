@@ -19,8 +19,10 @@ export interface NextStepFacts {
   readonly connectionFlags: readonly string[]
   /** Names the continuous query that writes a measurement; null = none does. */
   readonly writerOf: (place: Place) => string | null
-  /** Whether a view or a rollup writes into the policy. */
+  /** Whether a view or a rollup of the target writes into the policy. */
   readonly isOfView?: (place: Place) => boolean
+  /** The steps for the settings that differ. */
+  readonly advice?: readonly string[]
 }
 
 const SHOWN_MAX = 20
@@ -63,10 +65,11 @@ export function printVerification(
   const total = `${counted(differences.length, 'difference')}: ${read}`
   const steps = [
     ...nextSteps(
-      differences.filter(({ what }) => what !== 'policy'),
+      differences.filter(({ what }) => what !== 'policy' && what !== 'setting'),
       facts,
     ),
     ...policySteps(differences),
+    ...(facts.advice ?? []),
     ...(differences.some((each) => each.measurement !== '' && facts.isOfView?.(each)) ? VIEW_STEPS : []),
   ]
   return `${renderTable(COLUMNS, rows, { isHeaderShown: true })}${more}${total}\n${steps.join('\n')}`

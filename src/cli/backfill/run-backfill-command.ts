@@ -8,9 +8,10 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Target } from '../../client/target.js'
 import { type BackfillPlan, conflictsOf, withoutConflicts } from '../../operations/backfill/backfill-plan.js'
-import { carryTokens, ignoresLogins, NO_HASHES, readHashes } from '../../operations/backfill/carry-hashes.js'
+import { carryTokens, ignoresLogins, NO_HASHES, readLogins } from '../../operations/backfill/carry-hashes.js'
 import type { NewUser } from '../../operations/backfill/carry-metadata.js'
 import { warnIfRefused } from '../../operations/backfill/carry-metadata.js'
+import { compareSettings, revokedToken } from '../../operations/backfill/compare-settings.js'
 import { copyTasks, listTasks } from '../../operations/backfill/copy-tasks.js'
 import { findRevokedTokens } from '../../operations/backfill/find-revoked-tokens.js'
 import { followSource } from '../../operations/backfill/follow-source.js'
@@ -267,6 +268,10 @@ class Run {
       reporter.warn('the target checks no password or token until you set http.auth-enabled there, and restart it')
     if (!flags.isRestore)
       await copyTasks(tasks, { source, target: await this.#options.opening }, this.#copies, this.#options)
+    if (source.kind === 'server') {
+      const differences = await compareSettings(source, await this.#options.opening, this.#copies)
+      for (const { advice } of differences) this.#options.onNotCarried(advice)
+    }
     if (flags.follow) await this.#follow()
     const conflicts = [...this.#copies.values()].flatMap((copy) => copy.conflicts)
     const summary = summariseRun('hyperbyte.backfill.run/1', tallies.reduce(addTallies, NO_TALLY), {
@@ -369,7 +374,7 @@ class Run {
     const { source, opening, onNotCarried } = this.#options
     const target = await opening
     const { state } = this.#place
-    const logins = source.kind === 'files' ? (source.version2 ?? NO_HASHES) : await readHashes(source.client, target)
+    const logins = await readLogins(source, target)
     const [{ tokens }, before] = [logins, state.readTokens()]
     if (logins === NO_HASHES || tokens.length + before.size === 0) return
     const databases = new Map([...this.#copies].map(([name, copy]) => [name, copy.targetDatabase]))
@@ -377,10 +382,7 @@ class Run {
       const admin = await tokensOf(target)
       const { names, seen } = findRevokedTokens(before, { source: tokens, target: (await admin.list()).tokens })
       state.saveTokens(seen)
-      for (const name of names)
-        onNotCarried(
-          `the token ${name} was revoked on the source, but is valid on the target; run hyperbyte token revoke ${name} there`,
-        )
+      for (const name of names) onNotCarried(revokedToken(name).advice)
       await carryTokens(admin, tokens, databases, onNotCarried)
     })
   }

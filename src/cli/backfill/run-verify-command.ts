@@ -1,18 +1,23 @@
 /** Runs `backfill verify`: compares all databases of the state directory and returns the differences. */
 
+import type { Target } from '../../client/target.js'
 import type { TimeRange } from '../../engine/index.js'
 import { type BackfillPlan, conflictsOf, namesDigestOf, toRange } from '../../operations/backfill/backfill-plan.js'
-import { viewsOf } from '../../operations/backfill/list-views.js'
+import { NO_HASHES, readLogins } from '../../operations/backfill/carry-hashes.js'
+import { compareSettings, revokedToken, type SettingDifference } from '../../operations/backfill/compare-settings.js'
+import { findRevokedTokens } from '../../operations/backfill/find-revoked-tokens.js'
+import { type View, viewsOf } from '../../operations/backfill/list-views.js'
 import { outputsOf } from '../../operations/backfill/query-outputs.js'
 import { refreshPlan } from '../../operations/backfill/refresh-plan.js'
 import type { TypeChoice } from '../../operations/backfill/settle-types.js'
 import type { StateDirectory } from '../../operations/backfill/state-directory.js'
-import { type Verification, verifyBackfill } from '../../operations/backfill/verify-backfill.js'
+import { type SliceDifference, type Verification, verifyBackfill } from '../../operations/backfill/verify-backfill.js'
 import type { SourceDamage } from '../../operations/influx-files/shard.js'
 import { clipRanges } from '../../operations/rows/time-ranges.js'
 import { windowOf } from '../flags/source-flags.js'
 import { type TargetFlagValues, withTarget } from '../open-target.js'
 import type { ProgressReporter } from '../progress/progress-reporter.js'
+import { tokensOf } from '../with-tokens.js'
 import { describeUncompared } from './describe-conflict.js'
 import { type OpenSourceFlags, type Source, withBackfillSource } from './open-source.js'
 import type { NextStepFacts } from './print-verification.js'
@@ -37,7 +42,8 @@ interface Checked {
   readonly choice: TypeChoice
 }
 
-export interface Verified extends Pick<NextStepFacts, 'writerOf' | 'isOfView' | 'isFromFiles' | 'undecided'> {
+export interface Verified
+  extends Pick<NextStepFacts, 'writerOf' | 'isOfView' | 'isFromFiles' | 'undecided' | 'advice'> {
   readonly verification: Verification
   /** Points of the source's files that could not be compared. */
   readonly damages: readonly SourceDamage[]
@@ -59,14 +65,24 @@ export async function runVerifyCommand(state: StateDirectory, flags: VerifyFlags
       for (const checked of databases) {
         checks.push(await verifyBackfill({ ...call, ...checked, source, target }))
       }
+      const copies = new Map(databases.map((checked) => [checked.plan.source.database, checked]))
+      const settings = [
+        ...(source.kind === 'server' ? await compareSettings(source, target, copies) : []),
+        ...(await compareTokens(state, source, target)),
+      ]
+      const { differences, ...counts } = checks.reduce(addVerifications)
+      const lacking = differences.filter(({ what }) => what === 'view')
+      const isComputed = (database: string, { title }: View) =>
+        !lacking.some((each) => each.database === database && each.source === title)
       return {
-        verification: checks.reduce(addVerifications),
+        verification: { ...counts, differences: [...settings.map(toDifference), ...differences] },
+        advice: settings.map(({ advice }) => advice),
         writerOf: outputsOf(databases.map(({ plan }) => plan)),
         isOfView: ({ database, retentionPolicy }) =>
           databases.some(
             ({ plan }) =>
               plan.source.database === database &&
-              viewsOf(plan).some(({ targetPolicy }) => targetPolicy === retentionPolicy),
+              viewsOf(plan).some((view) => view.targetPolicy === retentionPolicy && isComputed(database, view)),
           ),
         isFromFiles: source.kind === 'files',
         undecided: databases.flatMap(({ plan, choice }) => (choice === 'fail' ? conflictsOf(plan) : [])),
@@ -74,6 +90,20 @@ export async function runVerifyCommand(state: StateDirectory, flags: VerifyFlags
       }
     }),
   )
+}
+
+/** Only a run with `--users` notes tokens. */
+async function compareTokens(state: StateDirectory, source: Source, target: Target): Promise<SettingDifference[]> {
+  const before = state.readTokens()
+  const logins = before.size === 0 ? NO_HASHES : await readLogins(source, target)
+  if (logins === NO_HASHES) return []
+  const { tokens } = await (await tokensOf(target)).list()
+  return findRevokedTokens(before, { source: logins.tokens, target: tokens }).names.map(revokedToken)
+}
+
+function toDifference({ subject, source, target }: SettingDifference): SliceDifference {
+  const nowhere = { database: '', retentionPolicy: '', measurement: '', startNs: null, endNs: null }
+  return { ...nowhere, field: subject, what: 'setting', source, target }
 }
 
 /** The databases of the backfill. If it copies all databases, also those that are new on the source. */

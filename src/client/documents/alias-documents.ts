@@ -25,6 +25,8 @@ export interface AliasDocument extends PolicyName, AliasDetails {
 export interface AliasList {
   readonly is_version_2?: true
   readonly aliases?: readonly AliasDocument[]
+  /** The policies with `SAME BUCKET`. */
+  readonly same_bucket?: readonly PolicyName[]
   readonly descriptions?: readonly (PolicyName & { readonly description: string })[]
 }
 

@@ -20,6 +20,7 @@ export default class BackfillVerify extends BaseCommand {
   static override summary = 'Compare source and target of a backfill'
   static override description =
     `Compares the current state of both: missing policies, measurements and fields, and the timestamps and values of every field.
+From a HyperbyteDB, it also compares the version of InfluxDB, tasks, Telegraf's configurations and revoked tokens.
 Rejected points count as differences, and so do points that arrived since the last run. \`backfill run\` with the same --state copies
 missing points. --sample 10% compares the values in a tenth of the slices, and only the counts in the others.
 

@@ -122,6 +122,8 @@ export interface RetentionPolicyOptions {
   /** `FUTURE LIMIT` and `PAST LIMIT`: the largest distance of a point's time from now; 0 = no limit. */
   readonly futureLimitNs: bigint | null
   readonly pastLimitNs: bigint | null
+  /** `SAME BUCKET` or `NEW BUCKET`: whether the policy belongs to the bucket that its database has, or is a bucket itself. */
+  readonly bucket?: 'SAME' | 'NEW'
 }
 
 /** WITH KEY of SHOW TAG KEYS and SHOW TAG VALUES: a string for = and !=, a list for IN, a regex for =~ and !~. */

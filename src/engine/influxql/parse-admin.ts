@@ -182,7 +182,17 @@ function parseCreateRetentionPolicy(cursor: TokenCursor): Statement {
     isDefault: cursor.accept('DEFAULT'),
     futureLimitNs: parseWriteLimit(cursor, 'FUTURE'),
     pastLimitNs: parseWriteLimit(cursor, 'PAST'),
+    ...parseBucketChoice(cursor),
   }
+}
+
+/** `SAME BUCKET` or `NEW BUCKET` ends a statement. These words are keywords only here. */
+function parseBucketChoice(cursor: TokenCursor): Pick<RetentionPolicyOptions, 'bucket'> {
+  const token = cursor.next()
+  const bucket = (['SAME', 'NEW'] as const).find((word) => acceptWords(cursor, token, word, 'BUCKET'))
+  if (bucket !== undefined) return { bucket }
+  cursor.takeBack()
+  return {}
 }
 
 type LimitedSide = 'FUTURE' | 'PAST'
@@ -355,9 +365,10 @@ function parsePolicyChanges(cursor: TokenCursor): RetentionPolicyOptions {
     const token = cursor.next()
     const option = limitedSideOf(token) ?? POLICY_OPTIONS.find((keyword) => keyword === token.kind)
     if (option === undefined) {
-      if (seen.size === 0) throw cursor.unexpected(token, [...POLICY_OPTIONS, 'FUTURE', 'PAST'])
       cursor.takeBack()
-      return options
+      const choice = parseBucketChoice(cursor)
+      if (seen.size === 0 && !choice.bucket) throw cursor.unexpected(token, [...POLICY_OPTIONS, 'FUTURE', 'PAST'])
+      return { ...options, ...choice }
     }
     if (seen.has(option)) throw cursor.errorAt(token, `found duplicate ${option} option`)
     seen.add(option)

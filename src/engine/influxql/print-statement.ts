@@ -348,13 +348,14 @@ function printWriteLimits({ futureLimitNs, pastLimitNs }: RetentionPolicyOptions
 }
 
 function printPolicyOptions(options: RetentionPolicyOptions): string {
-  const { durationNs, replication, shardDurationNs, isDefault } = options
+  const { durationNs, replication, shardDurationNs, isDefault, bucket } = options
   return (
     (durationNs === null ? '' : ` DURATION ${formatDuration(durationNs)}`) +
     (replication === null ? '' : ` REPLICATION ${replication}`) +
     (shardDurationNs === null ? '' : ` SHARD DURATION ${formatDuration(shardDurationNs)}`) +
     (isDefault ? ' DEFAULT' : '') +
-    printWriteLimits(options)
+    printWriteLimits(options) +
+    (bucket === undefined ? '' : ` ${bucket} BUCKET`)
   )
 }
 

@@ -37,6 +37,8 @@ export interface RetentionPolicy extends ShardDurations {
   readonly futureLimitNs?: bigint
   readonly pastLimitNs?: bigint
   readonly alias?: BucketAlias
+  /** It is no bucket itself, and belongs to the buckets of its database. An alias overrides this. */
+  readonly isInBucket?: true
   /** Of its bucket. */
   readonly description?: string
 }

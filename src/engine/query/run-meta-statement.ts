@@ -15,7 +15,7 @@ import { planCreateDatabase, planDropDatabase } from './ddl/plan-database-change
 import { planAlterPolicy, planCreatePolicy, planDropPolicy } from './ddl/plan-policy-change.js'
 import { planCreateSubscription, planDropSubscription } from './ddl/plan-subscription-change.js'
 import { type Passwords, planUserChange, type UserStatement } from './ddl/plan-user-change.js'
-import { planCreateView, planDropView, type ViewPlanContext } from './ddl/plan-view-change.js'
+import { planCreateView, planDropView, planKeepInBucket, type ViewPlanContext } from './ddl/plan-view-change.js'
 import type { SeriesFrame } from './result.js'
 import { type DeletionContext, deleteRows, dropMeasurement } from './run-deletion.js'
 import type { RunningQueries } from './running-queries.js'
@@ -122,6 +122,7 @@ export async function* runMetaStatement(
       return await createView(statement, context)
     case 'drop-view':
       await context.views?.prepareDrop(statement.database, statement.name, context.pace.signal)
+      await applyPlan((meta) => planKeepInBucket(statement, meta), context)
       return await applyPlan((meta) => planDropView(statement, meta), context)
     case 'show-stats':
       if (context.self !== undefined) yield* showStats(statement.module, context.self.reports, context.self.indexBytes)

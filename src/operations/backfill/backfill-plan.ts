@@ -73,6 +73,7 @@ export interface PlannedPolicy {
   readonly isDefault: boolean
   readonly alias?: BucketAlias
   readonly description?: string
+  readonly isInBucket?: true
   /** Times of the shard groups: half-open, ascending. */
   readonly ranges: readonly PlannedRange[]
 }

@@ -7,6 +7,8 @@ import { HttpClient } from '../../client/http-client.js'
 import { listUsers } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
 import { warnIfRefused } from './carry-metadata.js'
+import type { FileSource } from './files/file-source.js'
+import type { ServerSource } from './server-source.js'
 
 /** The result of `readHashes` when the logins are unknown. */
 export const NO_HASHES: Hashes = { users: [], tokens: [] }
@@ -18,6 +20,10 @@ export async function readHashes(source: HttpClient, target: Target): Promise<Ha
   // A target without an admin denies everything, but takes a hash for the first one.
   const answer = target instanceof HttpClient && (await target.getJson(TOKENS_PATH).catch(asRefusal))
   return answer instanceof ClientError && answer.kind !== 'denied' ? NO_HASHES : { ...NO_HASHES, ...(hashes as Hashes) }
+}
+
+export async function readLogins(source: ServerSource | FileSource, target: Target) {
+  return source.kind === 'files' ? (source.version2 ?? NO_HASHES) : await readHashes(source.client, target)
 }
 
 /** Whether a server has users or tokens, but checks none. False when it does not tell, like InfluxDB. */

@@ -46,7 +46,8 @@ export async function carryPolicies(
   database: string,
   onWarning: (text: string) => void,
 ): Promise<void> {
-  const policies = plan.policies.map((policy) => toNamedPolicy(keepTypesApart(policy, plan)))
+  const isOfBuckets = database === plan.source.database && plan.policies.some(({ alias }) => alias)
+  const policies = plan.policies.map((policy) => ({ ...toNamedPolicy(keepTypesApart(policy, plan)), isOfBuckets }))
   const first = policies.find(({ isDefault }) => isDefault)
   await createPolicies(target, database, policies, (existing, { name, duration }) => {
     if (!isLonger(existing.duration, duration)) return true

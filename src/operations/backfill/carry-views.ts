@@ -20,7 +20,8 @@ import { isRefused } from '../retry.js'
 import { type BackfillPlan, isEdited, windowOfPlan } from './backfill-plan.js'
 import { carryPolicies, isLonger } from './carry-metadata.js'
 import { askOf, checkExpiredPoints, checkOwnPoints } from './check-history.js'
-import { listViews, missingViews, readHistory, type View, viewsOf } from './list-views.js'
+import { continueRollup } from './continue-rollup.js'
+import { keepsNames, listViews, missingViews, readHistory, type View, viewsOf } from './list-views.js'
 import type { StateDirectory } from './state-directory.js'
 
 const INFINITE = '0s'
@@ -31,9 +32,11 @@ export interface LeftOutView {
   readonly reason: string
   /** The target has the view, but its results lack points or could not be compared. */
   readonly isIncomplete?: boolean
+  /** The statements that go on with the results of a rollup that the target has refused. */
+  readonly continuousQueries?: readonly string[]
 }
 
-type Problem = Pick<LeftOutView, 'reason' | 'isIncomplete'>
+type Problem = Pick<LeftOutView, 'reason' | 'isIncomplete' | 'continuousQueries'>
 
 interface ViewCarrierOptions {
   readonly source: HttpClient
@@ -131,7 +134,8 @@ export class ViewCarrier {
     } catch (error) {
       if (!isRefused(error)) throw error
       const isUnknown = /found (ROLLUP|MATERIALIZED)/.test(error.message)
-      return { reason: isUnknown ? 'the target does not have this feature' : error.message }
+      const reason = isUnknown ? 'the target does not have this feature' : error.message
+      return { reason, continuousQueries: isNew ? continueRollup(view, plan, database) : [] }
     }
   }
 }
@@ -160,10 +164,6 @@ function obstacleOf(
   return incomplete.has(sourcePolicy) || incomplete.has(targetPolicy)
     ? 'some of its points were rejected or left out'
     : null
-}
-
-function keepsNames({ statement }: View): boolean {
-  return statement.kind === 'create-rollup' || statement.keepsNames
 }
 
 /** The target may have refused older results. */

@@ -12,11 +12,13 @@ import { toDurationMs } from '../../client/text/parse-go-duration.js'
 import { rangeSetOf } from '../../engine/client.js'
 import type { TimeRange } from '../../engine/index.js'
 import { isResourceLimit } from '../retry.js'
-import { countValues } from '../rows/read-rows.js'
+import { compareDigests, digestOf } from '../rows/digest.js'
+import { countValues, readRows } from '../rows/read-rows.js'
 import { subtractRanges } from '../rows/time-ranges.js'
 import { type PlannedMeasurement, type PlannedPolicy, toRange } from './backfill-plan.js'
 import { copyRange } from './copy-slice.js'
 import { doneSlices } from './journal.js'
+import { isResultOf, type View } from './list-views.js'
 import { outputsOf, type Place } from './query-outputs.js'
 import type { RunOptions } from './run-backfill.js'
 import { tableOf } from './settle-types.js'
@@ -48,6 +50,24 @@ export async function copyMissing(options: MissingOptions): Promise<CopiedCounts
     const isByGroup = search.isComputed(measurement) || measurement.fields.some(({ types }) => types.length > 1)
     for (const part of isByGroup ? ranges.map((range) => [range]) : [rangeSetOf(ranges)]) {
       await search.compare(measurement, part)
+    }
+  }
+  return search
+}
+
+/**
+ * Copies each shard group in which a result of these views differs. The target does not compute them, and
+ * a late point changes a result, but not the number of values.
+ */
+export async function copyChanged(views: readonly View[], options: MissingOptions): Promise<CopiedCounts> {
+  const { source, plan, target, targetDatabase, guard, signal } = options
+  const search = new Search(options)
+  for (const measurement of plan.measurements.filter((each) => views.some((view) => isResultOf(view, each)))) {
+    const tables = [tableOf(source, plan.source.database, measurement), tableOf(target, targetDatabase, measurement)]
+    for (const range of comparableRanges(measurement, options)) {
+      await guard.pass(signal)
+      const [here, there] = await Promise.all(tables.map((table) => digestOf(readRows({ range, signal, ...table }))))
+      if (compareDigests(here.fields(), there.fields()).length > 0) await search.copy(measurement, range)
     }
   }
   return search
@@ -95,7 +115,7 @@ class Search implements CopiedCounts {
     const count = await this.#differingCount(measurement, span)
     if (count === 0) return
     if (ranges.length === 1 && (count <= COPIED_COUNT_MAX || span.endNs - span.startNs <= COPIED_NS_MIN)) {
-      return await this.#copy(measurement, span)
+      return await this.copy(measurement, span)
     }
     for (const half of halvesOf(ranges)) await this.compare(measurement, half)
   }
@@ -126,7 +146,7 @@ class Search implements CopiedCounts {
     }
   }
 
-  async #copy(measurement: PlannedMeasurement, range: TimeRange): Promise<void> {
+  async copy(measurement: PlannedMeasurement, range: TimeRange): Promise<void> {
     const tally = await copyRange(measurement, range, this.#options)
     this.rowCount += tally.rowCount
     this.pointCount += tally.pointCount

@@ -1,15 +1,15 @@
 /** Copies the tasks of another HyperbyteDB, or of InfluxDB 2.x. They arrive inactive, because the source may still run them. */
 
 import { ClientError } from '../../client/client-error.js'
-import type { HttpClient } from '../../client/http-client.js'
 import type { Target } from '../../client/target.js'
 import { tasksOf } from '../../client/tasks-of.js'
+import { isHyperbyte } from '../metadata/carry-aliases.js'
 import { type CarriedTask, carryTasks } from '../metadata/carry-tasks.js'
 import type { BackfillSource } from './backfill-source.js'
 
 /** Call it before the points are copied, so that the copy has the results of each run that the list counts as done. */
-export async function listTasks(source: HttpClient): Promise<readonly CarriedTask[]> {
-  if (!(await source.ping()).isHyperbyte) return []
+export async function listTasks(source: Target): Promise<readonly CarriedTask[]> {
+  if (!(await isHyperbyte(source))) return []
   return await (await tasksOf(source)).list().catch((error) => {
     // A server without Flux runs none.
     if (error instanceof ClientError && error.status === 403) return []
@@ -17,16 +17,23 @@ export async function listTasks(source: HttpClient): Promise<readonly CarriedTas
   })
 }
 
-/** `copies` has the copied databases, by their names on the source. */
+/** The copied databases, by their names on the source. */
+export type Copies = ReadonlyMap<string, { readonly targetDatabase: string }>
+
+/** Whether all databases are copied under their own names, so that the target can replace the source. */
+export async function isWholeCopy(source: BackfillSource, copies: Copies): Promise<boolean> {
+  return (await source.listDatabases()).every((name) => copies.get(name)?.targetDatabase === name)
+}
+
 export async function copyTasks(
   tasks: readonly CarriedTask[],
   { source, target }: { readonly source: BackfillSource; readonly target: Target },
-  copies: ReadonlyMap<string, { readonly targetDatabase: string }>,
+  copies: Copies,
   { warnOnce: warn, onNotCarried }: Record<'warnOnce' | 'onNotCarried', (text: string) => void>,
 ): Promise<void> {
   if (tasks.length === 0) return
   // A script can name any bucket.
-  if ((await source.listDatabases()).some((name) => copies.get(name)?.targetDatabase !== name))
+  if (!(await isWholeCopy(source, copies)))
     return warn(
       "the source's tasks are copied only with all its databases, under their own names; hyperbyte task show prints a script",
     )

@@ -10,7 +10,7 @@ import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { listFirst, pushAll, quoteName } from '../../engine/client.js'
 import type { TimeRange } from '../../engine/index.js'
-import { readAliases, readDescriptions } from '../metadata/carry-aliases.js'
+import { readBucketFacts } from '../metadata/carry-aliases.js'
 import { isRefused } from '../retry.js'
 import { listShardGroups, listTables, shardRanges } from '../rows/list-tables.js'
 import { clipRanges } from '../rows/time-ranges.js'
@@ -21,6 +21,7 @@ import {
   type PlannedMeasurement,
   type PlannedPolicy,
   type PlannedUser,
+  type PlannedView,
   plannedLimits,
 } from './backfill-plan.js'
 import { listViews, viewsOf } from './list-views.js'
@@ -44,9 +45,10 @@ const SHOWN_MAX = 10
 export async function discoverSource(source: Target, options: DiscoverOptions): Promise<BackfillPlan> {
   const { database } = options
   refuseUnknownDatabase(source.name, database, await listOwnDatabases(source))
-  const policies = await discoverPolicies(source, options)
+  const found = await discoverPolicies(source, options)
   const measurements: PlannedMeasurement[] = []
   const views = await listViews(source, database)
+  const policies = keepRollupsInBuckets(found, views)
   // Buckets are copied before their raw points. A new rollup would take a bucket that is ahead of them for expired history.
   const computed = new Set(viewsOf({ views, policies }).map(({ targetPolicy }) => targetPolicy))
   const ordered = policies.toSorted((a, b) => Number(computed.has(b.name)) - Number(computed.has(a.name)))
@@ -117,18 +119,22 @@ async function discoverPolicies(source: Target, options: DiscoverOptions): Promi
   const names = policies.map(({ name }) => name)
   if (areNamesChecked) refuseUnknown('retention policy', retentionPolicies, names)
   const groups = await listShardGroups(source)
-  const aliases = source instanceof HttpClient ? await readAliases(source, database) : null
-  const descriptions = source instanceof HttpClient ? await readDescriptions(source, database) : null
+  const factsOf = source instanceof HttpClient ? await readBucketFacts(source, database) : null
   return policies
     .filter(({ name }) => retentionPolicies.length === 0 || retentionPolicies.includes(name))
     .map(({ futureLimit, pastLimit, isDefault, ...policy }) => {
       const times = clipRanges(shardRanges(groups, { database, retentionPolicy: policy.name }), window)
       const ranges = times.map(({ startNs, endNs }) => ({ startNs: `${startNs}`, endNs: `${endNs}` }))
-      const alias = aliases?.get(policy.name)
-      const description = descriptions?.get(policy.name)
-      const ofBucket = { ...(alias && { alias }), ...(description && { description }) }
-      return { ...policy, ...plannedLimits(futureLimit, pastLimit), isDefault, ...ofBucket, ranges }
+      return { ...policy, ...plannedLimits(futureLimit, pastLimit), isDefault, ...factsOf?.(policy.name), ranges }
     })
+}
+
+/** The policy of a rollup must not become a second bucket on a target that lacks the rollup. */
+function keepRollupsInBuckets(policies: readonly PlannedPolicy[], views: readonly PlannedView[]): PlannedPolicy[] {
+  const rollups = viewsOf({ views, policies }).filter(({ statement }) => statement.kind === 'create-rollup')
+  return policies.map((policy) =>
+    rollups.some(({ name }) => name === policy.name) ? { ...policy, isInBucket: true } : policy,
+  )
 }
 
 async function discoverMeasurements(

@@ -8,7 +8,7 @@ import { assert } from '../../engine/client.js'
 import { parseQuery, printStatement, type Statement } from '../../engine/index.js'
 import { isRefused } from '../retry.js'
 import { parseTime } from '../rows/list-tables.js'
-import type { BackfillPlan, PlannedView } from './backfill-plan.js'
+import type { BackfillPlan, PlannedMeasurement, PlannedView } from './backfill-plan.js'
 
 export interface View {
   readonly name: string
@@ -67,6 +67,15 @@ export function parseView({ name, text }: PlannedView): View {
     sourcePolicy: from.retentionPolicy,
     targetPolicy: statement.retentionPolicy,
   }
+}
+
+export function keepsNames({ statement }: View): boolean {
+  return statement.kind === 'create-rollup' || statement.keepsNames
+}
+
+/** Whether the view may write the measurement. */
+export function isResultOf(view: View, { retentionPolicy, name }: PlannedMeasurement): boolean {
+  return retentionPolicy === view.targetPolicy && (keepsNames(view) || name === view.name)
 }
 
 /** The views for which `others` has none with the same name and results. */

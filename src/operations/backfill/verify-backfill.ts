@@ -44,13 +44,13 @@ export interface VerifyOptions {
 export interface SliceDifference {
   readonly database: string
   readonly retentionPolicy: string
-  /** '' when a policy or a view differs. */
+  /** '' when a policy, a view or a setting of the server differs. */
   readonly measurement: string
   /** null when the difference has no time. */
   readonly startNs: string | null
   readonly endNs: string | null
   readonly field: string
-  readonly what: Difference['what'] | 'policy' | 'view'
+  readonly what: Difference['what'] | 'policy' | 'view' | 'setting'
   readonly source: string
   readonly target: string
 }

@@ -29,8 +29,9 @@ export const POLICY_CARRIERS = {
   shardGroupDurationNs: BOTH,
   futureLimitNs: BOTH,
   pastLimitNs: BOTH,
-  /** Not into a renamed copy. */
+  /** A backfill leaves these three out of a renamed copy. */
   alias: BOTH,
+  isInBucket: BOTH,
   description: BOTH,
   /** It has no effect, and a backfill sets it to 1. */
   replication: ['restore'],

@@ -3,16 +3,19 @@
 import { ClientError } from '../../client/client-error.js'
 import { ALIASES_PATH, type AliasList, detailsOf, toAlias } from '../../client/documents/alias-documents.js'
 import { HttpClient } from '../../client/http-client.js'
+import { runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import type { BucketAlias, BucketPlace, Engine } from '../../engine/index.js'
 import type { Version2Target } from '../influx-files/influx-files.js'
 import { isRefused } from '../retry.js'
 import type { Refusal } from './carry-definitions.js'
+import { printAlterPolicy } from './carry-policies.js'
 
 export interface AliasedPolicy {
   readonly name: string
   readonly alias?: BucketAlias
   readonly description?: string
+  readonly isInBucket?: true
 }
 
 /** By policy. InfluxDB has none. */
@@ -27,12 +30,19 @@ export async function readAliases(source: Target, database: string): Promise<Map
   )
 }
 
-/** By policy. */
-export async function readDescriptions(source: HttpClient, database: string): Promise<Map<string, string>> {
-  const { descriptions = [] } = await listAliases(source)
-  return new Map(
-    descriptions.filter((each) => each.database === database).map((each) => [each.retention_policy, each.description]),
-  )
+/** Returns a function that tells all that a policy has beside its settings. */
+export async function readBucketFacts(source: HttpClient, database: string) {
+  const { aliases = [], descriptions = [], same_bucket = [] } = await listAliases(source)
+  return (policy: string): Omit<AliasedPolicy, 'name'> => {
+    const isMeant = (each: (typeof same_bucket)[number]) =>
+      each.database === database && each.retention_policy === policy
+    const [alias, described] = [aliases.find(isMeant), descriptions.find(isMeant)]
+    return {
+      ...(alias && { alias: toAlias(alias) }),
+      ...(described && { description: described.description }),
+      ...(same_bucket.some(isMeant) && { isInBucket: true }),
+    }
+  }
 }
 
 /** Undefined for a target of version 1. Throws `denied`, because a refused login does not tell the version. */
@@ -58,8 +68,13 @@ export async function readVersion2Target(target: Target): Promise<Version2Target
 /** Running it again changes nothing. `isConflict`: in the target, the name or the policy belongs to another bucket. */
 export async function carryAliases(target: Target, database: string, policies: readonly AliasedPolicy[]) {
   const refusals: (Refusal & { readonly isConflict: boolean })[] = []
-  for (const { name: retentionPolicy, alias, description } of policies) {
+  for (const { name: retentionPolicy, alias, description, isInBucket } of policies) {
     const place = { database, retentionPolicy }
+    if (isInBucket && alias === undefined && (await isHyperbyte(target))) {
+      const statement = printAlterPolicy(database, retentionPolicy, 'SAME BUCKET')
+      const failure = await failureOf(async () => void (await runStatement(target, statement)))
+      if (failure) refusals.push({ subject: `SAME BUCKET of ${retentionPolicy}`, ...failure })
+    }
     if (description) {
       const failure = await failureOf(() => describe(target, place, description))
       if (failure) refusals.push({ subject: `description of ${retentionPolicy}`, ...failure })
@@ -76,6 +91,11 @@ export async function carryAliases(target: Target, database: string, policies: r
     }
   }
   return refusals
+}
+
+/** A data directory is one too. */
+export async function isHyperbyte(target: Target): Promise<boolean> {
+  return !(target instanceof HttpClient) || (await target.ping()).isHyperbyte
 }
 
 export function isDenied(error: unknown): boolean {

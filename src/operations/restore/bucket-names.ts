@@ -60,10 +60,11 @@ export async function nameBuckets(
 ): Promise<string[]> {
   const { target, isReplaced, warn } = options
   const before = options.before.filter((bucket) => bucket.database === database)
-  if (![...before, ...retentionPolicies].some(({ alias, description }) => alias || description)) return []
+  const hasNames = [...before, ...retentionPolicies].some(({ alias, description }) => alias || description)
+  if (!hasNames && !retentionPolicies.some(({ isInBucket }) => isInBucket)) return []
   const present = await readAliases(target, database)
   const [kept, others, recreated]: AliasedPolicy[][] = [[], [], []]
-  for (const { name, alias: saved, description } of retentionPolicies) {
+  for (const { name, alias: saved, description, isInBucket } of retentionPolicies) {
     const old = before.find((bucket) => bucket.name === name)
     const wanted = chooseAlias(old, saved, options)
     // An admin may have renamed the bucket while the restore was stopped.
@@ -79,7 +80,7 @@ export async function nameBuckets(
     }
     if (old?.alias && !isReplaced) continue
     const list = old?.alias ? kept : others
-    list.push({ name, ...(alias && { alias }), ...(description && { description }) })
+    list.push({ name, ...(alias && { alias }), ...(description && { description }), ...(isInBucket && { isInBucket }) })
   }
   // The set may give another policy a name that a kept one has.
   const refusals = await carryAliases(target, database, [...kept, ...others, ...recreated])

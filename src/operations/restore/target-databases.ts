@@ -13,6 +13,7 @@ import { type Ask, askOf, checkOwnPoints } from '../backfill/check-history.js'
 import { BackupError } from '../backup/backup-error.js'
 import { printLimits, refusalOf, type WriteLimits } from '../metadata/carry-definitions.js'
 import { createPolicies, printAlterPolicy } from '../metadata/carry-policies.js'
+import { listTelegrafs } from '../metadata/list-telegrafs.js'
 import { isRefused } from '../retry.js'
 import { type Grant, printGrant } from './plan-grants.js'
 import { ignoreAbsentRoute } from './write-pause.js'
@@ -137,9 +138,11 @@ export class TargetDatabases {
   async create({ name: database, retentionPolicies, defaultRetentionPolicy }: Database, isOwn: boolean): Promise<void> {
     const target = this.#target
     const isNew = (await this.existing([database])).length === 0
+    const isOfBuckets = retentionPolicies.some(({ alias }) => alias)
     const policies = retentionPolicies.map(({ name, durationNs, shardGroupDurationNs, replication }) => {
       const [duration, shardDuration] = [durationNs, shardGroupDurationNs].map(printDuration)
-      return { name, duration, shardDuration, replication, isDefault: isNew && name === defaultRetentionPolicy }
+      const isDefault = isNew && name === defaultRetentionPolicy
+      return { name, duration, shardDuration, replication, isDefault, isOfBuckets }
     })
     await createPolicies(target, database, policies, () => isNew || isOwn)
     if (policies.some(({ name }) => name === defaultRetentionPolicy)) {
@@ -185,9 +188,8 @@ export class TargetDatabases {
   /** Those whose ID the target does not have. */
   async missingTelegrafs(saved: readonly TelegrafConfig[]): Promise<TelegrafConfig[]> {
     if (saved.length === 0) return []
-    type Listing = Record<'configurations' | 'telegrafs', { id: string }[]>
-    const { configurations, telegrafs = configurations } = await this.#readListing<Listing>('/api/v2/telegrafs')
-    return saved.filter(({ id }) => !telegrafs?.some((each) => each.id === id))
+    const telegrafs = await listTelegrafs(this.#target)
+    return saved.filter(({ id }) => !telegrafs.some((each) => each.id === id))
   }
 
   /** The document of a server, or the metadata of a data directory. Empty if the server lacks the route. */

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { upsert } from '../../engine/client.js'
-import { ALL_TIME, type TimeRange } from '../../engine/index.js'
+import { ALL_TIME, type TelegrafConfig, type TimeRange } from '../../engine/index.js'
 import { ShardReaders } from '../backfill/files/shard-readers.js'
 import { type SurveyOptions, surveyOf } from '../backfill/files/shard-surveys.js'
 import { withoutIndex } from '../influx-files/directory-shard.js'
@@ -49,8 +49,20 @@ export function userStates({ users, version2 }: InfluxFiles): Record<string, str
   return Object.fromEntries([
     ...users.map(({ name, passwordHash, isAdmin, privileges }) => [name, hashOf([passwordHash, isAdmin, privileges])]),
     ...(version2?.tokens ?? []).map((token) => [`token ${token.name}`, hashOf(token)]),
-    ...(version2?.tasks ?? []).map(({ id, name, flux }) => [`task ${name} (${id})`, hashOf(flux)]),
-    ...(version2?.telegrafs ?? []).map(({ id, name, text }) => [`Telegraf's ${name} (${id})`, hashOf(text)]),
+    ...Object.entries(scriptStates(version2 ?? {})),
+  ])
+}
+
+interface Scripts {
+  readonly tasks?: readonly { readonly id: string; readonly name?: string; readonly flux?: string | undefined }[]
+  readonly telegrafs?: readonly Pick<TelegrafConfig, 'id' | 'name' | 'text'>[]
+}
+
+/** A hash of each task and Telegraf configuration, by its name and ID. */
+export function scriptStates({ tasks = [], telegrafs = [] }: Scripts): Record<string, string> {
+  return Object.fromEntries([
+    ...tasks.map(({ id, name, flux }) => [`task ${name} (${id})`, hashOf(flux)]),
+    ...telegrafs.map(({ id, name, text }) => [`Telegraf's ${name} (${id})`, hashOf(text)]),
   ])
 }
 

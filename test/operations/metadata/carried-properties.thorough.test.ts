@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { isBucket } from '../../../src/engine/index.js'
 import {
   type Carrier,
   DATABASE_CARRIERS,
@@ -16,6 +17,7 @@ async function openSource() {
   await source.put('m', 1, 3)
   await source.db.ask(`${LIMITS};
     CREATE RETENTION POLICY raw ON db DURATION 30d REPLICATION 2 SHARD DURATION 2d DEFAULT PAST LIMIT 1d;
+    CREATE RETENTION POLICY years ON db DURATION INF REPLICATION 1 SAME BUCKET;
     CREATE ROLLUP ON db.raw EVERY 1d DURATION INF;
     CREATE CONTINUOUS QUERY weekly ON db BEGIN SELECT sum(v) INTO sums FROM m GROUP BY time(1w) END;
     CREATE SUBSCRIPTION echo ON db.raw DESTINATIONS ANY '${source.url}'`)
@@ -37,9 +39,11 @@ function carriedBy(carrier: Carrier, { engine }: TestEngine) {
   const pick = (value: object, table: Record<string, readonly Carrier[]>) =>
     Object.fromEntries(Object.entries(value).filter(([key]) => table[key].includes(carrier)))
   const database = engine.catalog.database('db')!
+  // While a rollup exists, its policy is in the bucket with or without the mark.
+  const policies = database.retentionPolicies.map((policy) => ({ ...policy, isInBucket: !isBucket(database, policy) }))
   return {
     ...pick(database, DATABASE_CARRIERS),
-    retentionPolicies: new Set(database.retentionPolicies.map((policy) => pick(policy, POLICY_CARRIERS))),
+    retentionPolicies: new Set(policies.map((policy) => pick(policy, POLICY_CARRIERS))),
     views: database.views?.map(({ definition }) => [definition.name, definition.select]),
   }
 }
@@ -47,6 +51,7 @@ function carriedBy(carrier: Carrier, { engine }: TestEngine) {
 test.each([
   ['DROP DATABASE db', 'fail'],
   ['DROP RETENTION POLICY autogen ON db', 'merge'],
+  ['DROP RETENTION POLICY years ON db; DELETE FROM autogen.m', 'merge'],
   ['ALTER RETENTION POLICY raw ON db PAST LIMIT 9d', 'replace'],
 ])('after %s, a restore with --if-exists %s gives equal metadata', async (mistake, mode) => {
   const { db, json } = await openSource()
@@ -62,6 +67,7 @@ test.each([
 test('a backfill gives equal metadata', async () => {
   const [source, target] = [await openSource(), await openIncident()]
   await target.db.ask('DROP DATABASE db')
+  await target.db.engine.applyMeta({ kind: 'become-version-2', organization: '' })
   const { exit, stderr } = await runHere(
     ['backfill', 'run', '--source', source.url, '--database', 'db', '--to', target.url],
     { cwd: target.folder },

@@ -24,15 +24,18 @@ function list({ engine }: ServerContext, identity: Identity): AliasList {
   const { meta } = engine.catalog
   const policies = [...meta.databases.values()].flatMap(({ name: database, retentionPolicies }) =>
     retentionPolicies
-      .filter(({ name, alias, description }) => (alias || description) && may(identity, 'see', database, meta, name))
-      .map(({ name, alias, description }) => ({ alias, description, place: { database, retention_policy: name } })),
+      .filter(({ alias, description, isInBucket }) => alias || description || isInBucket)
+      .filter(({ name }) => may(identity, 'see', database, meta, name))
+      .map(({ name, ...policy }) => ({ ...policy, place: { database, retention_policy: name } })),
   )
   const descriptions = policies.flatMap(({ description, place }) => (description ? { ...place, description } : []))
+  const inBuckets = policies.filter(({ isInBucket }) => isInBucket).map(({ place }) => place)
   return {
     aliases: policies.flatMap(({ alias, place }) =>
       alias ? { name: alias.name, id: alias.id, renamed: alias.renamed, ...place, ...detailsOf(alias) } : [],
     ),
     ...(descriptions.length > 0 && { descriptions }),
+    ...(inBuckets.length > 0 && { same_bucket: inBuckets }),
     ...(isVersion2(meta) && { is_version_2: true }),
   }
 }

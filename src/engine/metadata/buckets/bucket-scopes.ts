@@ -3,17 +3,27 @@
  * work again when a restore brings it back. A new bucket of the same name has another ID.
  */
 
-import type { Database, MetaState, Scope } from '../meta-state.js'
+import type { Database, MetaState, Scope, Token } from '../meta-state.js'
 import { isBucket } from './find-bucket.js'
 
 /**
- * The IDs of the buckets that an access reaches. `retentionPolicy` '' means the whole database, as does the policy of a rollup.
+ * The IDs of the buckets that an access reaches. `retentionPolicy` '' means the whole database, as does a policy that is no bucket.
  * Undefined stands for a bucket that no scope can name.
  */
 export function bucketIdsIn(database: Database, retentionPolicy: string): (string | undefined)[] {
   const buckets = database.retentionPolicies.filter((policy) => isBucket(database, policy))
   const named = buckets.filter(({ name }) => name === retentionPolicy)
   return (named.length > 0 ? named : buckets).map(({ alias }) => alias?.id)
+}
+
+/** The tokens that read or write the whole database only by scopes for its buckets. One more bucket would end that right. */
+export function tokensOfAllBuckets({ tokens = [] }: MetaState, database: Database): Token[] {
+  const ids = bucketIdsIn(database, '')
+  if (ids.length === 0 || ids.includes(undefined)) return []
+  const dependsOnBuckets = (scopes: readonly string[], action: string) =>
+    ids.every((id) => scopes.includes(`${action}-bucket:${id}`)) &&
+    !['admin', `${action}-all`, `${action}:${database.name}`].some((scope) => scopes.includes(scope))
+  return tokens.filter(({ scopes }) => dependsOnBuckets(scopes, 'read') || dependsOnBuckets(scopes, 'write'))
 }
 
 /** The ID that a scope names; null for other scopes. */

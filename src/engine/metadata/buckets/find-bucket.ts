@@ -73,10 +73,11 @@ export function bucketsIn(meta: MetaState, database: Database): Bucket[] {
     .map((policy) => withMainName(meta, { database, policy }))
 }
 
-/** The policies of rollups belong to the bucket of their raw points, and the copies of repairs to none. */
+/** The policies of rollups and of `SAME BUCKET` belong to the buckets of their database, and the copies of repairs to none. */
 export function isBucket({ views = [], hasCopies }: Database, policy: RetentionPolicy): boolean {
   if (policy.alias) return true
-  return !hasCopies && !views.some(({ definition }) => definition.rollup && definition.targetPolicy === policy.name)
+  if (hasCopies || policy.isInBucket) return false
+  return !views.some(({ definition }) => definition.rollup && definition.targetPolicy === policy.name)
 }
 
 /** The main name is the alias, or else `db` for the default policy, or else `db/rp`. */

@@ -5,8 +5,11 @@
  */
 
 import { HyperbyteError } from '../../domain/errors.js'
+import { listFirst } from '../../domain/text/shorten.js'
 import type { Statement } from '../../influxql/ast.js'
 import { requireDatabase } from '../../metadata/apply-meta-command.js'
+import { tokensOfAllBuckets } from '../../metadata/buckets/bucket-scopes.js'
+import { isBucket } from '../../metadata/buckets/find-bucket.js'
 import type { Database, MetaCommand, MetaState, RetentionPolicy } from '../../metadata/meta-state.js'
 import { checkViewPolicies } from '../views/check-view.js'
 import { viewQueryOf } from '../views/view-query.js'
@@ -27,18 +30,42 @@ export function planCreatePolicy(statement: CreatePolicy, state: MetaState): Met
     shardGroupDurationNs: shardGroupDurationNs(statement.shardDurationNs ?? 0n, durationNs),
     replication: statement.replication ?? 1,
     ...writeLimits(statement),
+    ...(statement.bucket === 'SAME' && { isInBucket: true }),
   }
   checkCompatible(policy)
   const database = requireDatabase(state.databases, statement.database)
   const existing = database.retentionPolicies.find(({ name }) => name === policy.name)
   if (existing === undefined) {
+    if (statement.bucket === undefined) refuseLossOfRights(database, state)
+    if (statement.bucket === 'SAME') checkSameBucket(policy, database)
     return { kind: 'create-retention-policy', database: database.name, policy, isDefault: statement.isDefault }
   }
-  if (!isSamePolicy(existing, policy)) throw new HyperbyteError('conflict', 'retention policy already exists')
+  const isOtherChoice = statement.bucket !== undefined && existing.isInBucket !== policy.isInBucket
+  if (!isSamePolicy(existing, policy) || isOtherChoice)
+    throw new HyperbyteError('conflict', 'retention policy already exists')
   if (statement.isDefault && database.defaultRetentionPolicy !== policy.name) {
     throw new HyperbyteError('conflict', 'retention policy conflicts with an existing policy')
   }
   return null
+}
+
+/** Either answer changes what these tokens reach, so the admin has to choose. */
+function refuseLossOfRights(database: Database, state: MetaState): void {
+  const names = tokensOfAllBuckets(state, database).map(({ name }) => name)
+  if (names.length === 0) return
+  throw new HyperbyteError(
+    'invalid',
+    `a further policy in ${database.name} changes the rights of its bucket's tokens (${listFirst(names, 3)}). ` +
+      'End CREATE RETENTION POLICY with SAME BUCKET, so that they keep their rights and also reach the new policy, ' +
+      'or with NEW BUCKET, so that they do not reach it, and lose SHOW, SQL, rollups, the change feed and DELETE without a policy',
+  )
+}
+
+function checkSameBucket({ name, alias }: RetentionPolicy, database: Database): void {
+  if (alias)
+    throw new HyperbyteError('invalid', `SAME BUCKET is not possible, because ${name} is the bucket ${alias.name}`)
+  if (!database.retentionPolicies.some((other) => other.name !== name && isBucket(database, other)))
+    throw new HyperbyteError('invalid', `SAME BUCKET is not possible, because ${database.name} has no other bucket`)
 }
 
 export function planAlterPolicy(statement: AlterPolicy, state: MetaState): MetaCommand {
@@ -59,7 +86,9 @@ export function planAlterPolicy(statement: AlterPolicy, state: MetaState): MetaC
       askedShardNs === null ? existing.shardGroupDurationNs : shardGroupDurationNs(askedShardNs, durationNs),
     replication: statement.replication ?? existing.replication,
     ...writeLimits(statement, existing),
+    ...((statement.bucket ? statement.bucket === 'SAME' : existing.isInBucket) && { isInBucket: true }),
   }
+  if (statement.bucket === 'SAME') checkSameBucket(existing, database)
   checkRollups(policy, existing, database)
   return { kind: 'alter-retention-policy', database: database.name, policy, isDefault: statement.isDefault }
 }

@@ -61,6 +61,15 @@ export async function planCreateView(statement: CreateView, context: ViewPlanCon
   }
 }
 
+/** Without this step, the policy of a dropped rollup would become a second bucket, and the tokens of the first would lose rights. */
+export function planKeepInBucket({ database, name }: DropView, state: MetaState): MetaCommand | null {
+  const { views = [], retentionPolicies = [] } = state.databases.get(database) ?? {}
+  const isRollup = views.some(({ definition }) => definition.name === name && definition.rollup)
+  const policy = retentionPolicies.find((each) => each.name === name)
+  if (!isRollup || policy === undefined || policy.alias || policy.isInBucket) return null
+  return { kind: 'alter-retention-policy', database, policy: { ...policy, isInBucket: true }, isDefault: false }
+}
+
 export function planDropView({ database, name }: DropView, state: MetaState): MetaCommand | null {
   const isThere = state.databases.get(database)?.views?.some(({ definition }) => definition.name === name) ?? false
   return isThere ? { kind: 'drop-view', database, name } : null

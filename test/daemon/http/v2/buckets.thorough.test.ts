@@ -323,10 +323,46 @@ describe('a scope for one bucket', () => {
     expect([await client.list(), await client.values('a')]).toMatchObject([[{ id: '00000000000000aa' }], [1, 2, 3]])
   })
 
-  test('keeps its bucket, and gains nothing, when the database gets a second policy', async () => {
+  test('makes the admin choose for a second policy, and keeps all rights with SAME BUCKET', async () => {
     const id = await filled('a')
     const client = await clientWith(`read-bucket:${id}`, `write-bucket:${id}`)
-    await db.ask('CREATE RETENTION POLICY private ON a DURATION INF REPLICATION 1')
+    const create = 'CREATE RETENTION POLICY years ON a DURATION INF REPLICATION 1'
+    await expect(admin.show(create)).rejects.toThrow(/with SAME BUCKET.* or with NEW BUCKET/)
+    expect(await client.show('SHOW RETENTION POLICIES', 'a')).toHaveLength(1)
+    await admin.show(`${create} same bucket`)
+    await admin.show(create)
+    await expect(admin.show(`${create} NEW BUCKET`)).rejects.toThrow('already exists')
+    await admin.show('ALTER RETENTION POLICY years ON a DURATION 9000w')
+    expect([await client.writeTo('a', 'years', 'm v=7 7'), await client.valuesAt('a', 'years')]).toEqual([204, [7]])
+    expect([await client.show('SHOW SERIES', 'a'), await names()]).toEqual([[['m']], ['a', 'home']])
+    const permissions = [{ action: 'read', resource: { type: 'buckets', id } }]
+    expect((await admin.send('POST', '/api/v2/authorizations', { permissions })).status).toBe(201)
+
+    expect((await client.influxql('ALTER RETENTION POLICY years ON a NEW BUCKET', 'a')).status).toBe(403)
+    await admin.show('ALTER RETENTION POLICY years ON a NEW BUCKET')
+    expect(await client.valuesAt('a', 'years')).toContain('not authorized')
+    await expect(admin.show('ALTER RETENTION POLICY autogen ON a SAME BUCKET')).rejects.toThrow('is the bucket a')
+  })
+
+  test('is no reason to ask if its token also has a scope for the database', async () => {
+    const client = await clientWith(`read-bucket:${await filled('a')}`, 'read:a')
+    await admin.show('CREATE RETENTION POLICY years ON a DURATION INF REPLICATION 1')
+    expect(await client.show('SHOW SERIES', 'a')).toEqual([['m']])
+  })
+
+  test('keeps its rights when a rollup is dropped', async () => {
+    const client = await clientWith(`read-bucket:${await filled('a')}`)
+    await admin.show('CREATE ROLLUP ON a EVERY 1h DURATION INF')
+    await admin.show('DROP MATERIALIZED VIEW autogen_1h ON a')
+    await admin.writeTo('a', 'autogen_1h', 'm v=7 7')
+    expect([await client.show('SHOW SERIES', 'a'), await client.valuesAt('a', 'autogen_1h')]).toEqual([[['m']], [7]])
+    expect(await names()).toEqual(['a', 'home'])
+  })
+
+  test('keeps its bucket, and gains nothing, when the database gets a second bucket', async () => {
+    const id = await filled('a')
+    const client = await clientWith(`read-bucket:${id}`, `write-bucket:${id}`)
+    await db.ask('CREATE RETENTION POLICY private ON a DURATION INF REPLICATION 1 NEW BUCKET')
     await admin.write('a/private', 'm v=7 7')
     expect([await client.write('a', POINTS), await client.values('a'), await client.valuesAt('a')]).toEqual([
       204,

@@ -1,0 +1,16 @@
+/** Lists the stored configurations of Telegraf that the client may read. A server without the route has none. */
+
+import { HttpClient } from '../../client/http-client.js'
+import type { Target } from '../../client/target.js'
+import type { Engine, TelegrafConfig } from '../../engine/index.js'
+
+type Listed = Pick<TelegrafConfig, 'id' | 'name' | 'text'>
+
+export async function listTelegrafs(target: Target & { readonly engine?: Engine }): Promise<readonly Listed[]> {
+  if (!(target instanceof HttpClient)) return target.engine?.catalog.meta.telegrafs ?? []
+  const listing = await target
+    .getJson('/api/v2/telegrafs')
+    .catch((error) => (error.status === 404 ? {} : Promise.reject(error)))
+  const { configurations = [] } = listing as { configurations?: Record<'id' | 'name' | 'config', string>[] }
+  return configurations.map(({ id, name, config }) => ({ id, name, text: config }))
+}
