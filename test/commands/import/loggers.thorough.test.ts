@@ -225,3 +225,30 @@ test('a column that has only hPa stays in hPa', async () => {
   await place.run('m.csv')
   expect(await place.points()).toEqual(pointsOf('m', 'p=1013.2', 'p=998'))
 })
+
+test('a column of AM and PM belongs to the time', async () => {
+  const place = await open({ 'm.csv': 'Date,Time,AM/PM,v\n2025-05-01,11:00,AM,1.5\n2025-05-01,01:00,PM,2.5\n' })
+  expect((await place.run('m.csv')).exit).toBe(0)
+  expect(await place.points()).toEqual([`m v=1.5 ${at('11:00')}`, `m v=2.5 ${at('13:00')}`])
+})
+
+test('channels with their own times stop the import', async () => {
+  const place = await open({ 'm.csv': 'Time,a,Time,b\n2025-05-01 10:00:00,1.5,2025-05-01 10:00:30,2.5\n' })
+  const { exit, stderr } = await place.run('m.csv')
+  expect([exit, stderr, await place.points()]).toEqual([2, expect.stringContaining('--timestamp-column'), []])
+  await place.run('m.csv --timestamp-column Time_1 --map Time=skip --map a=skip')
+  expect(await place.points()).toEqual([`m b=2.5 ${BigInt(at('10:00')) + 30_000_000_000n}`])
+})
+
+test.each([
+  ['01:50 02:10:05 02:10:03 02:30 02:50 02:10 02:30:01 03:10', true],
+  ['01:50 02:10:05 02:10:03 02:20 02:30', true],
+  ['01:45 02:00 02:00 02:15 02:30', true],
+  ['01:10 02:10:05 02:10:03 03:10', false],
+  ['01:30 02:00 02:30 02:00 02:30 03:00', false],
+])('the clocks %s leave a doubt about the repeated hour: %s', async (clocks, isUnsure) => {
+  const rows = clocks.split(' ').map((clock, i) => `2024-10-27 ${clock.padEnd(8, ':00')},${i}.5\n`)
+  const place = await open({ 'm.csv': `time,v\n${rows.join('')}` })
+  const { stderr } = await place.run('m.csv --timezone Europe/Berlin')
+  expect(stderr.includes('may be an hour off')).toBe(isUnsure)
+})

@@ -22,13 +22,6 @@ test.each<[what: string, text: string, flags: string, fill: string, times: strin
     ['09:05', '11:45'],
   ],
   [
-    'PM in a column',
-    csv('d,t,half', ...day('9:05,AM', '11:45,PM')),
-    '--timestamp-column d,t,half',
-    '"%F %I:%M %p"',
-    ['09:05', '23:45'],
-  ],
-  [
     'six columns',
     csv('y,m,d,H,M,S', '2025,5,1,8,0,7'),
     '--timestamp-column y,m,d,H,M,S',
@@ -80,14 +73,11 @@ test.each<[what: string, text: string, flags: string, fill: string, times: strin
   expect(await place.points()).toEqual(points(...times))
 })
 
-test.each([
-  ['date,hour,minute', '11,45', '"%F %H %M"', '11:45'],
-  ['Date,Time,AMPM', '11:45,PM', '"%F %I:%M %p"', '23:45'],
-])('the last part of %s is not left out in silence', async (names, clock, pattern, time) => {
-  const place = await open({ 'm.csv': csv(names, ...day(clock)) })
+test('a column of minutes is not left out in silence', async () => {
+  const place = await open({ 'm.csv': csv('date,hour,minute', ...day('11,45')) })
   const [flag] = /--timestamp-column \S+/.exec((await place.run('m.csv --dry-run')).stderr)!
-  await place.follow((await place.run(`m.csv ${flag}`)).hint.replace('PATTERN', pattern))
-  expect(await place.points()).toEqual(points(time))
+  await place.follow((await place.run(`m.csv ${flag}`)).hint.replace('PATTERN', '"%F %H %M"'))
+  expect(await place.points()).toEqual(points('11:45'))
 })
 
 test.each([

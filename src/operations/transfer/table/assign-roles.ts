@@ -7,6 +7,7 @@ import { quoteForShell } from '../../../engine/client.js'
 import type { FieldType } from '../../../engine/index.js'
 import { type Cell, type Heading, type Role, TableFault } from './cell.js'
 import { parseTime, startOfPeriod } from './values/read-time.js'
+import { isHalfOfDay } from './values/time-cell.js'
 import { unitOf } from './values/units.js'
 
 export interface RoleWishes {
@@ -68,6 +69,8 @@ export function assignRoles(
   if (!isTimeAsked && !roles.some((role) => role?.kind === 'time')) {
     for (const index of findTimes(names, roles, rows)) roles[index] = TIME
   }
+  const next = roles.findLastIndex((role) => role?.kind === 'time') + 1
+  if (next > 0 && roles[next] === null && isHalfOfDay(rows, next)) roles[next] = TIME
   const rest = (name: string, index: number): Role => {
     if (tagKeys.has(name)) return { kind: 'tag', key: name }
     return isRowNumber(names, index, rows) ? { kind: 'skip' } : { kind: 'field', name, type: null }
@@ -134,6 +137,9 @@ function findTimes(
     (index) => index !== undefined && (cellsOf(index).length > 0 || whole.length === 0),
   )
   if (named !== undefined) {
+    const isOtherTime = (index: number) =>
+      lower[index] === lower[named] && rows.some((row) => row[index] !== null && row[index] !== row[named])
+    if (whole.includes(named) && whole.some(isOtherTime)) throw timesOfChannels(names[named])
     if (shapes.get(named) === 'clock') return [...days.slice(0, 1), named]
     return shapes.get(named) === 'date' ? withClock(named) : [named]
   }
@@ -149,6 +155,12 @@ function findTimes(
   const counts = free.filter((index) => cellsOf(index).length > 0 && cellsOf(index).every(isUnixTime))
   const isOnly = whole.length + days.length === 0 && counts.length === 1
   return isOnly && isTimeWithUnit(names[counts[0]]) ? counts : []
+}
+
+function timesOfChannels(name: string): TableFault {
+  const answers = [name, `${name}_1`].map((each) => `--timestamp-column ${quoteForShell(each)}`)
+  const advice = `import one at a time with ${answers.join(' or ')}, and --map COLUMN=skip for the columns of the others`
+  return new TableFault(`several columns are called ${name}, and have different times; ${advice}`, { answers })
 }
 
 /** Whether the column after the dates is their time of day, whatever its name. Durations would not rise row by row. */

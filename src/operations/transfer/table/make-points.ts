@@ -47,7 +47,7 @@ export class LostCells {
     const clock = new Date(Number(hour.firstNs / 1_000_000n)).toISOString().slice(0, 16).replace('T', ' ')
     return [
       ...warnings,
-      `${clock} is in the hour that repeats when daylight saving time ends, and the file has that hour only once, so its rows may be an hour off and replace other points; import both hours as one file, or write times with an offset`,
+      `${clock} is in the hour that repeats when daylight saving time ends, and the file has that hour only once or out of order, so its rows may be an hour off and replace other points; import both hours as one file, name each sensor with --tags, or write times with an offset`,
     ]
   }
 }

@@ -18,6 +18,7 @@ import { withFraction } from './fraction-column.js'
 import { type FieldPlace, layOut, type RowLayout } from './row-layout.js'
 import type { TimeWishes } from './values/decide-time.js'
 import { zoneInName, zoneOfPerformanceLog } from './values/parse-zone.js'
+import { isHalfOfDay } from './values/time-cell.js'
 
 export interface TableColumnsOptions {
   readonly roles: RoleWishes
@@ -175,7 +176,8 @@ export class TableColumns {
   /** More than two parts of a time need a pattern. A part that is left out gets a remark. */
   #checkParts({ names }: Heading, rows: RowBlock['rows'], { times, fields }: RowLayout): void {
     const parts = times.map((index) => names[index])
-    if (times.length > 2 && !this.#options.time.format.includes('%')) {
+    const partCountMax = isHalfOfDay(rows, times.at(-1)!) ? 3 : 2
+    if (times.length > partCountMax && !this.#options.time.format.includes('%')) {
       throw new TableFault(
         `a time in the columns ${parts.join(', ')} needs --timestamp-format with a space between the cells, such as "%Y-%m-%d %H %M" or "%Y-%m-%d %I:%M %p"`,
         { answers: ['--timestamp-format PATTERN'] },
@@ -185,7 +187,7 @@ export class TableColumns {
     if (next === undefined || rows.length === 0) return
     const name = names[next.index]
     const isPart = times.length > 1 && PART_NAMES.test(name) && !names.some((other) => /^max$/i.test(other))
-    if (!isPart && !rows.every((row) => /^\s*[ap]\.?m\.?\s*$/i.test(String(row[next.index])))) return
+    if (!isPart) return
     const flag = `--timestamp-column ${quoteForShell([...parts, name].join(','))}`
     this.remarks.add(`${name} is stored as a field; if it is a part of the time, add ${flag}`)
   }

@@ -26,18 +26,24 @@ function momentsIn(zone: string): Moments {
   }
 }
 
+/** Only hourly rows have a longer step across the change of clocks, and they are two. */
+const GAP_NS_MAX = (3n * HOUR_NS) / 4n
+
 /** The rows of one series in an hour that clocks show twice. */
 export interface SeenHour {
   readonly firstNs: bigint
   previousNs: bigint
   count: number
+  /** The time between the last row of the first hour and the first row of the second. Null before that. */
+  gapNs: bigint | null
 }
 
 /**
  * In the hour that occurs twice, the order of a series' rows tells which of the two is meant: where the clock goes back,
  * the second hour begins. A row that repeats the first time of the hour also begins it, as with one row an hour; a later
  * row with the time of the row before is the same point twice. The function remembers these rows, so each reading of a
- * file needs its own. `unsure` collects the hours in which the clock has not gone back: their rows may be of either.
+ * file needs its own. `unsure` collects the hours whose rows may be of either: the clock has not gone back, or has done so
+ * twice, or by so little that rows may have been swapped or repeated.
  */
 export function localToUtc(zone: string, seriesOfRow: () => string, unsure: Set<SeenHour>): LocalToUtc {
   if (zone === '' || zone === 'UTC') return UTC
@@ -60,17 +66,22 @@ export function localToUtc(zone: string, seriesOfRow: () => string, unsure: Set<
     const series = seriesOfRow()
     const seen = hours.get(series)
     if (seen === undefined || distance(seen.firstNs, localNs) > HOUR_NS) {
-      const hour = { firstNs: localNs, previousNs: near, count: 1 }
+      const hour = { firstNs: localNs, previousNs: near, count: 1, gapNs: null }
       hours.set(series, hour)
       unsure.add(hour)
       return near
     }
     const isBack = isNewestFirst ? near > seen.previousNs : near < seen.previousNs
     const isRepeated = seen.count === 1 && near === seen.previousNs
-    seen.previousNs = isBack || isRepeated ? far : near
-    if (isBack || isRepeated) unsure.delete(seen)
-    seen.count++
-    return seen.previousNs
+    const timeNs = isBack || isRepeated ? far : near
+    const isBackAgain = isNewestFirst ? timeNs > seen.previousNs : timeNs < seen.previousNs
+    if (timeNs === far && seen.gapNs === null) {
+      seen.gapNs = distance(seen.previousNs, far)
+      unsure.delete(seen)
+    }
+    if (isBackAgain || (++seen.count > 2 && (seen.gapNs ?? 0n) > GAP_NS_MAX)) unsure.add(seen)
+    seen.previousNs = timeNs
+    return timeNs
   }
 }
 

@@ -32,6 +32,12 @@ export function timeCellOf({ format, zone }: { readonly format: string; readonly
   }
 }
 
+/** Whether the column has only AM and PM. */
+export function isHalfOfDay(rows: readonly (readonly Cell[])[], index: number): boolean {
+  const cells = rows.flatMap((row) => row[index] ?? [])
+  return cells.length > 0 && cells.every((cell) => /^\s*[ap]\.?m\.?\s*$/i.test(String(cell)))
+}
+
 /** Each locale abbreviates only the zones of its own region. */
 const LOCALES = ['en-US', 'en-CA', 'en-GB', 'en-IE', 'en-AU', 'en-IN', 'en-ZA', 'en-SG', 'ja-JP']
 const abbreviations = new Map<string, ReadonlyMap<string, string>>()
