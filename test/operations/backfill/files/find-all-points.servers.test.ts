@@ -284,10 +284,16 @@ describe('finding the source', () => {
       'a legacy backup in meta and data',
       { 'meta/meta.00': legacyMeta(WHOLE['meta/meta.db']), ...below('data', ARCHIVES) },
     ],
-    ['a directory in which 2.x was started', { ...WHOLE, 'influxd.bolt': 'bolt' }],
   ])('%s: all points arrive', async (_, files) => {
     const { run, values } = await open(files)
     expect(await run()).toMatchObject({ exit: 0 })
+    expect(await values()).toEqual([1, 2])
+  })
+
+  test('a directory in which 2.x was started asks for the version, and the hint for 1.x works', async () => {
+    const { run, values } = await open({ ...WHOLE, 'influxd.bolt': 'bolt' })
+    expect(await run()).toMatchObject(saying(2, 'for 1.x, use --source old/data'))
+    expect(await run('--source old/data')).toMatchObject({ exit: 0 })
     expect(await values()).toEqual([1, 2])
   })
 
