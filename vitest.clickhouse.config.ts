@@ -31,7 +31,11 @@ export default defineConfig({
     ...REPORTING,
     projects: [
       project('clickhouse', { include: ['clickhouse/**/*.test.ts'], maxWorkers: 4 }),
-      project('console', { include: ['console/pages.servers.test.ts'], env: { HYPERBYTE_TEST_CONSOLE: 'clickhouse' } }),
+      project('console', {
+        include: ['console/pages.servers.test.ts'],
+        maxWorkers: 4,
+        env: { HYPERBYTE_TEST_CONSOLE: 'clickhouse' },
+      }),
       project('sql', { include: SQL_TESTS, maxWorkers: 4, env: { HYPERBYTE_TEST_ROWS: 'clickhouse' } }),
       ...(process.env['HYPERBYTE_TEST'] === 'long' ? FORMS : FORMS.slice(0, 1)).map(conformance),
     ],
