@@ -198,11 +198,9 @@ test('a bucket of version 2 has its mapping and its points, also after an adopti
   expect((await fetch(`${heir.url}/api/v2/buckets`)).status).toBe(401)
 })
 
-test('SQL is refused by name, and the view that the refusal names has the points', async () => {
+test('SQL and the view `readable` have the points', async () => {
   const { node, database } = await serveWithPoints()
-  expect(await node.send('/sql', new URLSearchParams({ q: 'SELECT * FROM m' }))).toContain(
-    `${database.options.database}.readable`,
-  )
+  expect(await node.send('/sql', new URLSearchParams({ q: "SELECT h, v FROM m WHERE h = '7'" }))).toContain('[["7",1]]')
   expect(await database.ask("SELECT measurement, field, float FROM $db.readable WHERE series = 'm,h=7'")).toBe(
     'm\tv\t1',
   )

@@ -31,6 +31,15 @@ test('a node sees the series, fields and shard groups of another one, and refuse
   expect(await nodes.at(1).ask('SHOW SHARDS')).toEqual(await nodes.at(2).ask('SHOW SHARDS'))
 })
 
+test('a DELETE that names its policy frees the types of its shard groups on all nodes, and no others', async () => {
+  const nodes = await TestNodes.open(2)
+  await nodes.at(2).write(`m v=1i 1\nm v=2i ${WEEK_NS}`)
+  await nodes.at(1).ask(`DELETE FROM autogen.m WHERE time < ${WEEK_NS}`)
+  await nodes.at(2).write('m v=1.5 1')
+  await expect(nodes.at(2).write(`m v=2.5 ${WEEK_NS}`)).rejects.toThrow('field type conflict')
+  await expectEverywhere(nodes, 'SELECT v FROM m', ['m | time=1 v=1.5', `m | time=${WEEK_NS} v=2`])
+})
+
 test('fields that come and go keep their shard groups, also when their listing takes two inserts', async () => {
   const nodes = await TestNodes.open(2)
   const wide = Array.from({ length: 1100 }, (_, i) => `f${i}=1`).join()

@@ -129,10 +129,9 @@ export class ClickHouseRows implements RowStore, SharedNames {
       numberShardGroups: () => numberShardGroups(state, applyMeta),
       dropMeasurement: (database, measurement) => removals.remove({ ...allRowsOf(database), measurement }),
       deleteRows: (each, everywhere) => {
-        const isAlone = state.options.agreement === undefined
-        const canFree = isAlone || (state.meta.level ?? FIRST_LEVEL) >= FREED_TYPES_LEVEL
-        const rows = canFree ? withFreedTypes(everywhere()) : everywhere()
-        return isAlone && !rows.isDrop ? removals.delete(each) : removals.remove(rows)
+        if (state.options.agreement === undefined) return removals.delete(each)
+        const canFree = (state.meta.level ?? FIRST_LEVEL) >= FREED_TYPES_LEVEL
+        return removals.remove(canFree ? withFreedTypes(everywhere()) : everywhere())
       },
       dropShard: async (id) => {
         const group = numberedGroupOf(state, Number(id))

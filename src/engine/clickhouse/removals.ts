@@ -14,6 +14,7 @@ import { isWithin } from '../metadata/field-types.js'
 import { seriesMeant } from '../metadata/leave-out-removed.js'
 import type { RetentionPolicy } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
+import { freesTypes } from '../metadata/row-removals.js'
 import type { MetadataChanges } from '../mutations/metadata-changes.js'
 import type { RowDeletion } from '../query/catalog.js'
 import type { Metadata } from '../state/engine-metadata.js'
@@ -53,7 +54,12 @@ export class Removals {
 
   /** For DELETE and DROP SERIES on a single node, which knows all series. */
   delete(deletions: readonly RowDeletion[]): Promise<void> {
-    return this.#inTurn(() => this.#delete(deletions))
+    return this.#inTurn(async () => {
+      await this.#delete(deletions)
+      for (const { series, ...rows } of deletions) {
+        if (series === null && freesTypes(rows)) await this.#renewNames({ ...rows, condition: null, isDrop: true })
+      }
+    })
   }
 
   /** Chooses the series itself, after a look at the names of all nodes. */
