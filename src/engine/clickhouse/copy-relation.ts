@@ -12,7 +12,12 @@ import { writeSeriesDictionary } from '../parquet/write-series-dictionary.js'
 import type { GroupRows, ScanField } from '../query/scan.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
 import { refuseUnsigned } from '../storage/sql/compile-field.js'
-import { type OpenRelation, OWN_TABLE_PREFIX, type RelationRequest } from '../storage/sql/open-relation.js'
+import {
+  keepIfEnough,
+  type OpenRelation,
+  OWN_TABLE_PREFIX,
+  type RelationRequest,
+} from '../storage/sql/open-relation.js'
 import type { PointScan } from './scan-values.js'
 
 export interface CopyParts {
@@ -39,13 +44,8 @@ export async function copyRelation(parts: CopyParts, request: RelationRequest): 
   const { search } = request
   for (const rowLimit of search === null ? [] : SEARCHED_ROW_COUNTS) {
     const relation = await openCopy(parts, request, rowLimit)
-    let isEnough = false
-    try {
-      isEnough = relation.estimatedRowCount < rowLimit || (await search!.isEnough(relation))
-    } finally {
-      if (!isEnough) await relation.release()
-    }
-    if (isEnough) return relation
+    const isEnough = async () => relation.estimatedRowCount < rowLimit || (await search!.isEnough(relation))
+    if (await keepIfEnough(relation, isEnough)) return relation
   }
   return await openCopy(parts, request, 0)
 }
@@ -71,7 +71,7 @@ async function openCopy(parts: CopyParts, request: RelationRequest, rowLimit: nu
       tables.push(`${rows}_tags`)
     }
     const columns = [
-      ...fields.map((field, i) => `, ${compileField(runtime, request, field, `f${i}`)} AS f${i}`),
+      ...fields.map((field, i) => `, ${checkUnsigned(runtime, request, field, `f${i}`)} AS f${i}`),
       ...tagKeys.map((_, i) => `, t${i}`),
     ]
     const from = tables.length === 1 ? rows : `${rows} JOIN ${rows}_tags USING (_series)`
@@ -140,7 +140,7 @@ async function copyRows(parts: CopyParts, request: RelationRequest, scan: PointS
 }
 
 /** A scan wraps a large unsigned value around when it reads it as an integer. SQL refuses it. */
-function compileField(runtime: DatabaseRuntime, { table, range }: RelationRequest, field: ScanField, column: string) {
+function checkUnsigned(runtime: DatabaseRuntime, { table, range }: RelationRequest, field: ScanField, column: string) {
   if (field.type !== 'integer') return column
   const unsigned = runtime.fieldTypes
     .groupsIn(table.retentionPolicy, table.measurement, range)

@@ -82,7 +82,7 @@ import {
 } from './source-set.js'
 import { aggregateBySql } from './sql/aggregate-by-sql.js'
 import { findDisorder } from './sql/find-disorder.js'
-import { type OpenRelation, openRelation, type RelationRequest } from './sql/open-relation.js'
+import { keepIfEnough, type OpenRelation, openRelation, type RelationRequest } from './sql/open-relation.js'
 import { scanInParts } from './sql/scan-in-parts.js'
 import { IN_LIST_MAX, listSeriesIds, type SelectionContext } from './sql/series-selection.js'
 import { type UsedColumns, usedChunks } from './sql/used-chunks.js'
@@ -219,13 +219,8 @@ export class TableReader implements Scanner {
     const costly = files.filter(({ file }) => isLarge || isCold(file))
     for (const part of growingRanges(costly.map(spanOf), range, search.end)) {
       const relation = await this.#openRange({ ...request, range: part }, signal)
-      let isEnough = false
-      try {
-        isEnough = relation.sql !== null && (await search.isEnough(relation))
-      } finally {
-        if (!isEnough) await relation.release()
-      }
-      if (isEnough) return relation
+      const isEnough = async () => relation.sql !== null && (await search.isEnough(relation))
+      if (await keepIfEnough(relation, isEnough)) return relation
       throwIfEnded(signal)
     }
     return await this.#openRange(request, signal)

@@ -1,6 +1,6 @@
 /** Plans a search for the oldest or the newest rows of a table, so that it fetches few cold files when it finds them early. */
 
-import type { TimeRange, TimeSpan } from '../../domain/time-range.js'
+import { floorToInterval, type TimeRange, type TimeSpan } from '../../domain/time-range.js'
 
 export type TimeEnd = 'oldest' | 'newest'
 
@@ -15,7 +15,9 @@ export function growingRanges(files: readonly TimeSpan[], range: TimeRange, end:
   const lengthOf = ({ startNs, endNs }: TimeRange): bigint => endNs - startNs
   return files
     .map(({ minNs, maxNs }) =>
-      end === 'oldest' ? { ...range, endNs: floorMicro(minNs) } : { ...range, startNs: floorMicro(maxNs) + 1000n },
+      end === 'oldest'
+        ? { ...range, endNs: floorToInterval(minNs, 1000n) }
+        : { ...range, startNs: floorToInterval(maxNs, 1000n) + 1000n },
     )
     .sort((a, b) => Number(lengthOf(a) - lengthOf(b)))
     .filter((part, fileCount) => isStep(fileCount) && lengthOf(part) > 0n)
@@ -23,8 +25,4 @@ export function growingRanges(files: readonly TimeSpan[], range: TimeRange, end:
 
 function isStep(count: number): boolean {
   return count <= 1 || (count % GROWTH === 0 && isStep(count / GROWTH))
-}
-
-function floorMicro(timeNs: bigint): bigint {
-  return timeNs - (((timeNs % 1000n) + 1000n) % 1000n)
 }

@@ -45,6 +45,17 @@ export interface OpenRelation {
   release(): Promise<void>
 }
 
+/** Returns whether a search can end with this relation. Otherwise releases it, also after an error. */
+export async function keepIfEnough(relation: OpenRelation, isEnough: () => Promise<boolean>): Promise<boolean> {
+  let isKept = false
+  try {
+    isKept = await isEnough()
+  } finally {
+    if (!isKept) await relation.release()
+  }
+  return isKept
+}
+
 /** Takes over `acquired`, also when it throws. */
 export async function openRelation(
   { options, nextTableName }: StorageParts,
