@@ -252,3 +252,10 @@ test.each([
   const { stderr } = await place.run('m.csv --timezone Europe/Berlin')
   expect(stderr.includes('may be an hour off')).toBe(isUnsure)
 })
+
+test('a row at which the clock goes back a second time is rejected', async () => {
+  const rows = ['01:30', '02:30', '02:00', '02:30', '02:15', '03:00'].map((clock, i) => `2024-10-27 ${clock},${i}.5\n`)
+  const place = await open({ 'm.csv': `time,v\n${rows.join('')}` })
+  expect((await place.run('m.csv --timezone Europe/Berlin')).exit).toBe(3)
+  expect((await place.points()).map((point) => point.split(' ')[1]).join()).toBe('v=0.5,v=1.5,v=2.5,v=3.5,v=5.5')
+})

@@ -74,12 +74,16 @@ export function localToUtc(zone: string, seriesOfRow: () => string, unsure: Set<
     const isBack = isNewestFirst ? near > seen.previousNs : near < seen.previousNs
     const isRepeated = seen.count === 1 && near === seen.previousNs
     const timeNs = isBack || isRepeated ? far : near
-    const isBackAgain = isNewestFirst ? timeNs > seen.previousNs : timeNs < seen.previousNs
+    // The clock goes back a second time, so the order says nothing about this row.
+    if (isNewestFirst ? timeNs > seen.previousNs : timeNs < seen.previousNs) {
+      unsure.add(seen)
+      return null
+    }
     if (timeNs === far && seen.gapNs === null) {
       seen.gapNs = distance(seen.previousNs, far)
       unsure.delete(seen)
     }
-    if (isBackAgain || (++seen.count > 2 && (seen.gapNs ?? 0n) > GAP_NS_MAX)) unsure.add(seen)
+    if (++seen.count > 2 && (seen.gapNs ?? 0n) > GAP_NS_MAX) unsure.add(seen)
     seen.previousNs = timeNs
     return timeNs
   }
