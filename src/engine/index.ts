@@ -143,6 +143,7 @@ export {
   resolvePlace,
 } from './metadata/buckets/mappings.js'
 export { freeDatabaseName, placeOfBucket } from './metadata/buckets/place-bucket.js'
+export { closeViews, type FrozenView } from './metadata/close-views.js'
 export type { RemovalBounds } from './metadata/cluster-state.js'
 export { makeLoginSecrets } from './metadata/login-secrets.js'
 export type {
@@ -209,6 +210,7 @@ export type { ScanRequest } from './query/scan.js'
 export { type Diagnostic, SelfReports, type Statistic } from './query/self-report.js'
 export type { ViewStatus } from './query/show/show-views.js'
 export type { StatementInfo } from './query/statement-statistics.js'
+export { type Continuation, continueView, type StoredTypes } from './query/views/continue-view.js'
 export { keptName, withKeptNames } from './query/views/keep-names.js'
 export { printView } from './query/views/view-query.js'
 export { adviseSharing } from './recovery/advise-sharing.js'

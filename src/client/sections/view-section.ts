@@ -1,4 +1,7 @@
-/** The status of materialized views. One that fails is a warning. One with many waiting buckets is a notice, which shows its progress. */
+/**
+ * The status of materialized views. One that fails is a warning. One with many waiting buckets is a notice, which shows its progress.
+ * So is a closed rollup, because its raw policy grows without a limit.
+ */
 
 import { formatTime, quoteName } from '../../engine/client.js'
 import type { Engine } from '../../engine/index.js'
@@ -22,6 +25,7 @@ const readView = object({
   heldShardGroups: count,
   heldBytes: count,
   keptRows: listOf(object({ from: text, to: text })),
+  closedAt: optional(text),
 })
 
 type ViewState = Shape<typeof readView>
@@ -49,7 +53,11 @@ export const viewSection = {
   metrics,
   reasons,
   notices,
-  places: { view_fails: ['view_fails', 'log'], view_behind: ['view_behind', 'log'] },
+  places: {
+    view_fails: ['view_fails', 'log'],
+    view_behind: ['view_behind', 'log'],
+    rollup_closed: ['rollup_closed', 'log'],
+  },
 } satisfies Section<readonly ViewState[]>
 
 function visibleViews({ engine, isVisible }: SectionSources<unknown>) {
@@ -66,6 +74,7 @@ function measure(engine: Engine): ViewState[] | null {
     heldShardGroups: view.heldGroupCount,
     heldBytes: view.heldByteCount,
     keptRows: view.keptRanges.map(({ startNs, endNs }) => ({ from: formatTime(startNs), to: formatTime(endNs) })),
+    closedAt: view.closedNs === null ? null : formatTime(view.closedNs),
   }))
   return views.length === 0 ? null : views
 }
@@ -94,6 +103,16 @@ function disputeOf(view: ViewState, error: string): Trouble {
 
 function notices(views: readonly ViewState[]): Omit<Trouble, 'severity'>[] {
   return views.flatMap((view) => {
+    if (view.closedAt !== null) {
+      const text = `rollup ${view.name} of ${view.database} is closed since ${view.closedAt}`
+      return [
+        {
+          code: 'rollup_closed',
+          text,
+          hint: 'it answers for the times before its seam; newer raw points never expire',
+        },
+      ]
+    }
     if (view.lastError !== null || view.bucketsWaiting < NOTICED_BUCKET_COUNT) return []
     const text = `${nameOf(view)} has ${view.bucketsWaiting} buckets to compute${holdOf(view)}`
     return [{ code: 'view_behind', text, hint: 'it computes the newest buckets first' }]

@@ -127,7 +127,8 @@ export class ClickHouseRows implements RowStore, SharedNames {
     this.writer = {
       applyMeta,
       numberShardGroups: () => numberShardGroups(state, applyMeta),
-      dropMeasurement: (database, measurement) => removals.remove({ ...allRowsOf(database), measurement }),
+      dropMeasurement: (database, measurement, retentionPolicy = '') =>
+        removals.remove({ ...allRowsOf(database), retentionPolicy, measurement }),
       deleteRows: (each, everywhere) => {
         if (state.options.agreement === undefined) return removals.delete(each)
         const canFree = (state.meta.level ?? FIRST_LEVEL) >= FREED_TYPES_LEVEL

@@ -39,6 +39,8 @@ export interface WritePolicy extends Pick<RetentionPolicy, 'name' | 'durationNs'
   readonly clockAheadNs?: bigint
   /** Points before this time are too old, whatever the duration is: a rollup has taken over. */
   readonly closedNs?: bigint
+  /** Follows InfluxDB's words for points that are too old. */
+  readonly closedAdvice?: string
   /** In a cluster, the types that the nodes have agreed on for fields without stored values. They are not among the `newTypes`. */
   readonly claimedTypes?: ClaimLookup | undefined
 }
@@ -46,9 +48,7 @@ export interface WritePolicy extends Pick<RetentionPolicy, 'name' | 'durationNs'
 export type ClaimLookup = (startNs: bigint, measurement: string) => Schema | undefined
 
 export function checkBatch(types: FieldTypes, policy: WritePolicy, batch: PointBatch, nowNs: bigint): CheckedBatch {
-  return (
-    checkPlainBatch(types, policy, batch, nowNs) ?? checkRows(new Groups(types, policy), batch, boundsOf(policy, nowNs))
-  )
+  return checkPlainBatch(types, policy, batch, nowNs) ?? checkRows(types, policy, batch, nowNs)
 }
 
 /** Null unless all rows pass, and each of them would also pass in a batch of its own. */
@@ -257,7 +257,9 @@ function isPlain(groups: Groups, batch: MeasurementBatch, { oldestNs, closedNs, 
   return true
 }
 
-function checkRows(groups: Groups, batch: PointBatch, bounds: TimeBounds): CheckedBatch {
+function checkRows(types: FieldTypes, policy: WritePolicy, batch: PointBatch, nowNs: bigint): CheckedBatch {
+  const groups = new Groups(types, policy)
+  const bounds = boundsOf(policy, nowNs)
   const { oldestNs } = bounds
   if (oldestNs !== null) markYoung(groups, batch, oldestNs)
   const measurements: MeasurementBatch[] = []
@@ -276,7 +278,7 @@ function checkRows(groups: Groups, batch: PointBatch, bounds: TimeBounds): Check
     batch: isWhole ? batch : { measurements, rowCount },
     newTypes: groups.newTypes(),
     shardGroups: groups.inOrder().filter(({ keptCount }) => keptCount > 0),
-    refusals: refusalsOf(groups, untimely),
+    refusals: refusalsOf(groups, untimely, policy),
   }
 }
 
@@ -322,7 +324,11 @@ function keptRows(verdicts: readonly Verdict[]): Uint32Array {
   return rows.slice(0, count)
 }
 
-function refusalsOf(groups: Groups, untimely: Readonly<Record<'too-old' | 'outside', number>>): Refusal[] {
+function refusalsOf(
+  groups: Groups,
+  untimely: Readonly<Record<'too-old' | 'outside', number>>,
+  { closedAdvice }: WritePolicy,
+): Refusal[] {
   const refusals: Refusal[] = []
   for (const { refusedCount, reason } of groups.inOrder()) {
     if (refusedCount > 0) refusals.push({ kind: 'field-type', rowCount: refusedCount, reason })
@@ -330,7 +336,8 @@ function refusalsOf(groups: Groups, untimely: Readonly<Record<'too-old' | 'outsi
   const rowCount = untimely['too-old'] + untimely.outside
   if (rowCount > 0) {
     const reason = `points beyond retention policy${untimely.outside > 0 ? ' or outside permissible write window' : ''}`
-    refusals.push({ kind: 'retention', rowCount, reason })
+    const advice = closedAdvice !== undefined && untimely['too-old'] > 0 ? ` (${closedAdvice})` : ''
+    refusals.push({ kind: 'retention', rowCount, reason: reason + advice })
   }
   return refusals
 }

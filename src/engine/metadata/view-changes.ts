@@ -11,6 +11,7 @@ import {
   runsOf,
   subtractBuckets,
 } from './bucket-list.js'
+import { isClosed, refuseExpiryBehindClosed } from './close-views.js'
 import { addKept, keptInEachGroup } from './kept-list.js'
 import {
   type CreateView,
@@ -49,6 +50,10 @@ export function hasRollups({ databases }: MetaState): boolean {
   return isAny
 }
 
+export function hasClosedRollups(meta: MetaState): boolean {
+  return hasRollups(meta) && hasView(meta.databases, ({ definition }) => isClosed(definition))
+}
+
 function hasView(databases: MetaState['databases'], isMeant: (view: MaterializedView) => boolean): boolean {
   for (const { views } of databases.values()) if (views?.some(isMeant)) return true
   return false
@@ -75,9 +80,13 @@ export function withViewChange(database: Database, command: ViewCommand): Databa
   }
 }
 
-/** The rows of a dropped source count as expired. A target that is new, or keeps rows longer, needs the history again. */
+/**
+ * The rows of a dropped source count as expired. A target that is new, or keeps rows longer, needs the history again. Throws `invalid`
+ * for a duration that a closed rollup forbids.
+ */
 export function withPolicyChange(before: Database, after: Database): Database {
   if (after.views === undefined) return after
+  refuseExpiryBehindClosed(after)
   const durationIn = ({ retentionPolicies }: Database, policy: string): number => {
     const durationNs = retentionPolicies.find(({ name }) => name === policy)?.durationNs
     return durationNs === 0n ? Number.POSITIVE_INFINITY : Number(durationNs ?? 0n)
@@ -96,7 +105,10 @@ export function waitingUpTo(progress: ViewProgress, completeNs: bigint): BucketL
 }
 
 function mapProgress(database: Database, next: (view: MaterializedView) => ViewProgress): Database {
-  return { ...database, views: (database.views ?? []).map((view) => ({ ...view, progress: next(view) })) }
+  return {
+    ...database,
+    views: (database.views ?? []).map((view) => (isClosed(view.definition) ? view : { ...view, progress: next(view) })),
+  }
 }
 
 function firstProgress({ start }: CreateView): ViewProgress {

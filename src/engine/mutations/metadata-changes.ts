@@ -17,6 +17,7 @@ import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
 import { COPIES_DATABASE } from '../metadata/repair.js'
 import { keepShardDurations } from '../metadata/shard-durations.js'
+import { hasClosedRollups } from '../metadata/view-changes.js'
 import type { Feature } from '../registry/directory-format.js'
 import type { MetaChange } from '../registry/meta-change.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
@@ -78,6 +79,7 @@ export class MetadataChanges {
   async begin(meta: MetaState, feature: Feature): Promise<void> {
     const { registry } = this.#state
     await registry.apply([{ kind: 'set-meta', state: meta }, await registry.withFeature(feature)])
+    if (hasClosedRollups(meta)) await registry.apply([await registry.withFeature('closed-rollups')])
     this.#state.meta = meta
     for (const name of meta.databases.keys()) this.#state.addRuntime(name)
   }
@@ -129,7 +131,7 @@ export class MetadataChanges {
       for (const removal of removals) if (removal.index > this.#state.appliedIndex) await this.#removeStored(removal)
       await this.#state.commits.recordOwed()
       const note = { kind: 'snapshot', meta, index } as const
-      await this.#state.registry.apply(this.#batchOf(meta, note))
+      await this.#state.registry.apply(await this.#batchOf(meta, note))
       this.#state.meta = meta
       const noting = this.#state.redo.logChange(note)
       this.#state.appliedIndex = index
@@ -149,9 +151,10 @@ export class MetadataChanges {
     }
   }
 
-  #batchOf(state: MetaState, note: MetadataNote): MetaChange[] {
+  async #batchOf(state: MetaState, note: MetadataNote): Promise<MetaChange[]> {
+    const features = hasClosedRollups(state) ? [await this.#state.registry.withFeature('closed-rollups')] : []
     const applied: MetaChange[] = note.index === undefined ? [] : [{ kind: 'set-applied', index: note.index }]
-    return [{ kind: 'set-meta', state }, ...applied, ...this.#state.redo.outboxOf(note)]
+    return [{ kind: 'set-meta', state }, ...features, ...applied, ...this.#state.redo.outboxOf(note)]
   }
 
   /** Adds what only this engine knows, so that the command alone determines its result. */
@@ -173,10 +176,11 @@ export class MetadataChanges {
     this.#state.idleness.wake()
     const before = this.#state.meta
     const note = { kind: 'command', command, index, destruction: destructionByCommand(before, command) } as const
+    const batch = await this.#batchOf(state, note)
     const isDrop = command.kind === 'drop-database' || command.kind === 'drop-retention-policy'
     const marks = isDrop ? this.#state.feed.beforeDrop() : []
     const lists = this.#state.changedBuckets.noteCommand(command)
-    await this.#state.registry.apply([...this.#batchOf(state, note), ...marks, ...lists])
+    await this.#state.registry.apply([...batch, ...marks, ...lists])
     this.#state.meta = state
     const noting = this.#state.redo.logChange(note)
     if (command.kind === 'drop-view') this.#state.changedBuckets.forgetDropped()

@@ -19,6 +19,8 @@ const FEATURES = [
   'shared-layout',
   /** The layout is `per-measurement`, but shared files or their folders may be left. */
   'shared-files',
+  /** The metadata has, or once had, a closed rollup. A program without this feature would compute it. */
+  'closed-rollups',
 ] as const
 
 /** What this program may store in any directory. Its first change lists them all, which locks out the programs that lack one. */

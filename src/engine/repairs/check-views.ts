@@ -6,6 +6,7 @@ import { ALL_TIME, earlier, intersects, shiftRange, type TimeRange } from '../do
 import { formatDuration } from '../influxql/duration.js'
 import { formatTime, quoteIdent } from '../influxql/print-expr.js'
 import { NO_BUCKETS } from '../metadata/bucket-list.js'
+import { closedRollupsOf } from '../metadata/close-views.js'
 import { keptByMeasurement } from '../metadata/kept-list.js'
 import type { MaterializedView } from '../metadata/materialized-view.js'
 import { bucketsAround, printSeam } from '../query/rollups/rollup.js'
@@ -19,6 +20,11 @@ import type { RepairPlan } from './repair-plan.js'
 /** The repair rewrites this range of the measurement. Throws `invalid`. */
 export function checkViews(state: ViewState, plan: RepairPlan, measurement: string, range: TimeRange): void {
   const { database, sourcePolicy, targetPolicy, shiftNs, statement } = plan
+  const [closed] = [sourcePolicy, targetPolicy].flatMap((policy) => closedRollupsOf(state.database(database)!, policy))
+  if (closed !== undefined) {
+    const problem = `rollup ${closed.name} is closed, and would not follow this repair`
+    throw new HyperbyteError('invalid', `${problem}; drop it, and create it again first`)
+  }
   const moved = shiftRange(range, shiftNs)
   if (!plan.isInPlace) checkKeptRows(state, { database, retentionPolicy: sourcePolicy, measurement }, range)
   if (plan.kind === 'buckets') {

@@ -2,6 +2,7 @@
 
 import { earlier, later, type TimeRange } from '../domain/time-range.js'
 import { runsOf } from '../metadata/bucket-list.js'
+import { isClosed } from '../metadata/close-views.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import { waitingUpTo } from '../metadata/view-changes.js'
 import { viewQueryOf } from '../query/views/view-query.js'
@@ -12,6 +13,7 @@ import { workOf } from './plan-step.js'
 /** The buckets that have ended, and that the view has to compute. The ranges may overlap. */
 export function waitingRanges(state: ViewState, view: PlacedView): TimeRange[] {
   const { database, definition, progress } = view
+  if (isClosed(definition)) return []
   const { sourcePolicy, targetPolicy, window } = viewQueryOf(definition)
   if ([sourcePolicy, targetPolicy].some((policy) => state.policy(database, policy) === undefined)) return []
   const bounds = boundsOf(state, view, state.options.nowNs())

@@ -82,8 +82,8 @@ export class MaterializedViews {
 
   /** The views of one database or of all, in order of creation. */
   list(database?: string): ViewStatus[] {
-    const views = database === undefined ? this.#parts.state.changedBuckets.views() : this.#viewsIn(database)
-    return views.map((view) => this.#statusOf(view))
+    const names = database === undefined ? [...this.#parts.state.meta.databases.keys()] : [database]
+    return names.flatMap((name) => this.#viewsIn(name)).map((view) => this.#statusOf(view))
   }
 
   /**
@@ -310,6 +310,7 @@ export class MaterializedViews {
       completeNs: known(progress.completeNs),
       frozenNs: known(obstacle === null ? boundsOf(state, view, state.options.nowNs()).frozenNs : progress.floorNs),
       keptRanges: rangeSetOf([progress.kept ?? NO_BUCKETS, lost.list].flatMap(keptTimes)),
+      closedNs: definition.rollup?.closedNs ?? null,
       waitingCount: counts.reduce((sum, count) => sum + count, 0),
       hasDeletes: waiting.length > 0 && deleted.list.size + (progress.deleted ?? progress.waiting).size > 0,
       heldGroupCount: held.length,

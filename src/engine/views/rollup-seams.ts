@@ -2,9 +2,10 @@
 
 import { rangeSetOf } from '../domain/range-set.js'
 import { ALL_TIME, earlier, intersection, later } from '../domain/time-range.js'
+import { isClosed, seamAfter } from '../metadata/close-views.js'
 import type { RetentionPolicy } from '../metadata/meta-state.js'
 import { firstAfter } from '../metadata/shard-groups.js'
-import { ceilToInterval, type Rollup } from '../query/rollups/rollup.js'
+import type { Rollup } from '../query/rollups/rollup.js'
 import { boundsOf, keptGroupsSince, keptSince, type PlacedView } from '../state/views/view-bounds.js'
 import type { ViewState } from '../state/views/view-state.js'
 import { waitingRanges } from './expiry-hold.js'
@@ -22,7 +23,8 @@ export function rollupsOf(state: ViewState, database: string, policy: string): R
     return {
       name: target.name,
       intervalNs,
-      seamNs: seamAfter(view, frozenNs),
+      isClosed: isClosed(view.definition),
+      seamNs: seamAfter(view.definition.rollup!, frozenNs),
       keptNs: completeSince(state, database, target),
       pending: rangeSetOf(pending.map((range) => intersection(range, { ...ALL_TIME, endNs: adoptedNs }))),
     }
@@ -48,7 +50,7 @@ export function closedBefore(state: ViewState, database: string, policy: string)
   for (const view of rollupViews(state, database, policy)) {
     const nowNs = state.trustedClock.nowNs(state.policy(database, policy)!.durationNs)
     const frozenNs = later(boundsOf(state, view, nowNs).frozenNs, dueBefore(state, database, policy))
-    closedNs = later(closedNs, seamAfter(view, frozenNs))
+    closedNs = later(closedNs, seamAfter(view.definition.rollup!, frozenNs))
   }
   return closedNs
 }
@@ -71,9 +73,4 @@ function rollupViews(state: ViewState, database: string, policy: string): Placed
     if (rollup && sourcePolicy === policy && state.policy(database, targetPolicy)) found.push({ database, ...view })
   }
   return found
-}
-
-function seamAfter({ definition }: PlacedView, frozenNs: bigint): bigint {
-  const { intervalNs, adoptedNs } = definition.rollup!
-  return frozenNs <= adoptedNs ? adoptedNs : ceilToInterval(frozenNs, intervalNs)
 }

@@ -9,6 +9,7 @@ import type { ParsedPoints } from '../domain/points/parsed-points.js'
 import type { PointBatch } from '../domain/points/point-batch.js'
 import { ALL_TIME, later, type TimeRange } from '../domain/time-range.js'
 import type { EventLoopTurns } from '../domain/work/event-loop-turns.js'
+import { formatTime } from '../influxql/print-expr.js'
 import { composeWriteMessage } from '../line-protocol/compose-write-message.js'
 import {
   type CheckedBatch,
@@ -17,6 +18,7 @@ import {
   checkWholeBatch,
   type WritePolicy,
 } from '../metadata/check-batch.js'
+import { closedRollupsOf } from '../metadata/close-views.js'
 import type { Database, MetaState, RetentionPolicy } from '../metadata/meta-state.js'
 import { COPIES_REFUSAL } from '../metadata/repair-changes.js'
 import { reservedTagKeys } from '../metadata/series/reserved-tag-keys.js'
@@ -197,7 +199,16 @@ function rulesOf(path: WritePath, runtime: DatabaseRuntime, policy: RetentionPol
   const shardGroupAt = (timeNs: bigint): TimeRange => shardGroups.spanAt(runtime.name, policy, timeNs)
   // After a jump ahead, shard groups expire later, so writes have to accept points for them.
   const clockAheadNs = policy.durationNs === 0n ? 0n : later(0n, path.trustedClock.jumpedNs(policy.durationNs))
-  return { shardGroupAt, clockAheadNs, closedNs, ...policy }
+  return { shardGroupAt, clockAheadNs, closedNs, ...closureOf(path.database(runtime.name)!, policy.name), ...policy }
+}
+
+/** A closed rollup also refuses points in its own policy, and takes no late history. */
+function closureOf(database: Database, policy: string): Pick<WritePolicy, 'closedNs' | 'closedAdvice'> | null {
+  const rollups = closedRollupsOf(database, policy)
+  if (rollups.length === 0) return null
+  const closedNs = rollups.map(({ rollup }) => rollup!.adoptedNs).reduce(later)
+  const problem = `rollup ${rollups[0].name} is closed, so the times before ${formatTime(closedNs)} cannot change`
+  return { closedNs, closedAdvice: `${problem}; write such points to another retention policy` }
 }
 
 /** Call it without a pause after the check. Resolves when the rows are stored. */

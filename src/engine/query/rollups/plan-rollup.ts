@@ -15,6 +15,7 @@ import { parseStatement } from '../../influxql/parse-query.js'
 import { formatTime, quoteIdent } from '../../influxql/print-expr.js'
 import { requireDatabase } from '../../metadata/apply-meta-command.js'
 import { bucketListOf, EACH_MEASUREMENT } from '../../metadata/bucket-list.js'
+import { isClosed } from '../../metadata/close-views.js'
 import type { CreateView, RollupDefinition, ViewDefinition } from '../../metadata/materialized-view.js'
 import type { Database, MetaCommand, RetentionPolicy } from '../../metadata/meta-state.js'
 import { isRunning } from '../../metadata/repair.js'
@@ -110,6 +111,8 @@ function policyOf({ retentionPolicies }: Database, name: string): RetentionPolic
 function checkNeighbours({ database, source, target }: NewRollup): string | null {
   for (const { definition } of database.views ?? []) {
     const { name, rollup, sourcePolicy, targetPolicy } = definition
+    if (isClosed(definition) && sourcePolicy === source.name)
+      return `rollup ${name} is closed; drop it first, and then create it again, so that it adopts its buckets`
     if (rollup === undefined && name === target.name) return 'a materialized view has this name; drop it first'
     if (rollup === undefined && targetPolicy === target.name) return `view ${name} writes into its retention policy`
     if (rollup !== undefined && targetPolicy === source.name) {

@@ -1,6 +1,7 @@
 /**
  * To a client, a rollup is the past of its source. So a statement that deletes raw points also deletes the rollup's buckets that lie
- * wholly in its range. The view computes a cut bucket again, unless that is before the seam: then the statement is refused.
+ * wholly in its range. The view computes a cut bucket again, unless that is before the seam: then the statement is refused. A closed
+ * rollup cannot compute a cut bucket after its seam, so that bucket goes too. Otherwise it would go on counting the deleted points.
  */
 
 import { HyperbyteError } from '../../domain/errors.js'
@@ -9,7 +10,7 @@ import { formatDuration } from '../../influxql/duration.js'
 import { formatTime } from '../../influxql/print-expr.js'
 import type { RemovedRows } from '../../metadata/removed-rows.js'
 import type { RowDeletion } from '../catalog.js'
-import { ceilToInterval, printSeam, type Rollup, tableIn } from './rollup.js'
+import { bucketsAround, ceilToInterval, printSeam, type Rollup, tableIn } from './rollup.js'
 import { firstTime, type PointsContext } from './rollup-points.js'
 
 /** The same rows in the rollup; none if their range has no whole bucket. */
@@ -18,11 +19,16 @@ export function rowsInRollup<Rows extends Pick<RemovedRows, 'retentionPolicy' | 
   rows: Rows,
 ): Rows[] {
   const { startNs, endNs } = rows.range
+  const { intervalNs, isClosed, seamNs } = rollup
+  const touched = bucketsAround(rows.range, intervalNs)
   const range: TimeRange = {
-    startNs: startNs <= ALL_TIME.startNs ? startNs : ceilToInterval(startNs, rollup.intervalNs),
-    endNs: endNs >= ALL_TIME.endNs ? endNs : floorToInterval(endNs, rollup.intervalNs),
+    startNs:
+      startNs <= ALL_TIME.startNs || (isClosed && startNs > seamNs)
+        ? touched.startNs
+        : ceilToInterval(startNs, intervalNs),
+    endNs: endNs >= ALL_TIME.endNs || (isClosed && endNs > seamNs) ? touched.endNs : floorToInterval(endNs, intervalNs),
   }
-  return range.startNs < range.endNs ? [{ ...rows, retentionPolicy: rollup.name, range }] : []
+  return startNs < endNs && range.startNs < range.endNs ? [{ ...rows, retentionPolicy: rollup.name, range }] : []
 }
 
 /** Names the rollups that have shard groups with these rows; null if none has. It reads no file, so damaged ones can be deleted. */
@@ -35,9 +41,10 @@ export function describeLoss(
     deletions
       .flatMap((rows) => rowsInRollup(rollup, rows))
       .some((rows) => catalog.fieldTypes(rows, rows.range).size > 0)
-  const names = rollups.filter(isHit).map(({ name }) => name)
-  if (names.length === 0) return null
-  return `this also deletes the matching buckets of rollup ${names.join(' and ')}; to remove old raw points alone, shorten their retention policy`
+  const hit = rollups.filter(isHit)
+  if (hit.length === 0) return null
+  const advice = hit[0].isClosed ? '' : '; to remove old raw points alone, shorten their retention policy'
+  return `this also deletes the matching buckets of rollup ${hit.map(({ name }) => name).join(' and ')}${advice}`
 }
 
 /** Throws `invalid`. The coarsest rollup comes first, because its bounds mostly fit the others too. */

@@ -13,9 +13,8 @@ export function rollupWarnings(statement: Statement, catalog: Catalog): string[]
     if (dropped?.rollup === undefined) return []
     const { name, sourcePolicy } = dropped
     const expiry = durationOf(sourcePolicy) === 0n ? '' : ', and raw data now expires without reaching it'
-    return [
-      `queries of ${sourcePolicy} no longer read rollup ${name}${expiry}; its points stay, and CREATE ROLLUP adopts them again`,
-    ]
+    const wayBack = catalog.rollupRefusal === null ? 'CREATE ROLLUP adopts them again' : `a query must name ${name}`
+    return [`queries of ${sourcePolicy} no longer read rollup ${name}${expiry}; its points stay, and ${wayBack}`]
   }
   const { database, name, durationNs } = statement
   const names = catalog.rollupsOf(database, name).map((rollup) => rollup.name)

@@ -13,6 +13,8 @@ export interface Rollup {
   /** Of its policy. */
   readonly name: string
   readonly intervalNs: bigint
+  /** It computes no buckets, so its seam stays. */
+  readonly isClosed: boolean
   /** The start of a bucket. `ALL_TIME.startNs` while no raw data is missing. */
   readonly seamNs: bigint
   /** Its older points are about to expire. */

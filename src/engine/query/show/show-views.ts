@@ -17,6 +17,8 @@ export interface ViewStatus {
   readonly frozenNs: bigint | null
   /** In these buckets, the view keeps rows whose raw data is missing. */
   readonly keptRanges: RangeSet
+  /** When the rollup has stopped computing; null for all other views. */
+  readonly closedNs: bigint | null
   readonly waitingCount: number
   /** Some of the waiting buckets may have rows whose raw points are deleted. */
   readonly hasDeletes: boolean
@@ -43,6 +45,9 @@ export function* showViews(views: readonly ViewStatus[], { catalog, authorizer }
       integerColumn('buckets_waiting', counts),
       texts('frozen_before', (view) => printTime(view.frozenNs)),
       texts('last_error', (view) => view.error ?? ''),
+      ...(own.some(({ closedNs }) => closedNs !== null)
+        ? [texts('closed_at', (view) => printTime(view.closedNs))]
+        : []),
     ])
   }
 }

@@ -7,7 +7,7 @@ import { isValid } from '../../domain/columns/column.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import { ALL_TIME, intersection } from '../../domain/time-range.js'
 import type { Steps } from '../../domain/work/steps.js'
-import type { SelectStatement } from '../../influxql/ast.js'
+import type { SelectField, SelectStatement } from '../../influxql/ast.js'
 import { parseStatement } from '../../influxql/parse-query.js'
 import { formatTime, quoteIdent } from '../../influxql/print-expr.js'
 import { hasNode, varRefsOf } from '../../influxql/walk-expr.js'
@@ -29,10 +29,15 @@ import { type ViewQuery, viewQueryOf } from './view-query.js'
 const CHANGE_REACH_NS = 172_800_000_000_000n
 
 /** The fields that the view writes for a source with these columns. */
-export function* resultNames({ statement, keepsNames }: ViewQuery, source: SourceColumns): Steps<string[]> {
+export function* resultNames(view: ViewQuery, source: SourceColumns): Steps<string[]> {
+  return (yield* resultFields(view, source)).map(({ alias }) => alias)
+}
+
+/** The columns of the view without wildcards. Each has the name of its stored field as an alias. */
+export function* resultFields({ statement, keepsNames }: ViewQuery, source: SourceColumns): Steps<SelectField[]> {
   const named = keepsNames ? withKeptNames(statement.fields) : statement.fields
   const { fields } = yield* expandWildcards(named, statement.dimensions, new ColumnKinds([source]))
-  return (yield* columnNames(fields)).map(keptName)
+  return (yield* columnNames(fields)).map((name, i) => ({ expr: fields[i].expr, alias: keptName(name) }))
 }
 
 /** Whether the view can write a row with these tags at this time. top() and bottom() keep the times of their points, and can add tags. */

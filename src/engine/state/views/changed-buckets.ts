@@ -8,6 +8,7 @@ import { type RangeSet, rangeSetOf } from '../../domain/range-set.js'
 import type { TableName } from '../../domain/table-name.js'
 import { ALL_TIME, earlier, intersection, later, type TimeRange } from '../../domain/time-range.js'
 import { addBuckets, type BucketList, bucketListOf, EACH_MEASUREMENT, NO_BUCKETS } from '../../metadata/bucket-list.js'
+import { isClosed } from '../../metadata/close-views.js'
 import { keptByMeasurement } from '../../metadata/kept-list.js'
 import type { MaterializedView, ViewDefinition } from '../../metadata/materialized-view.js'
 import type { MetaCommand, MetaState } from '../../metadata/meta-state.js'
@@ -85,12 +86,12 @@ export class ChangedBuckets {
     if (restores.some(({ lastSequence }) => hasStamps || lastSequence === null) || !isWalKept) this.noteAll()
   }
 
-  /** The views of all databases, in order of creation. */
+  /** The views of all databases that compute buckets, in order of creation. */
   views(): readonly ListedView[] {
     const { databases } = this.#state.meta
     if (this.#listed?.databases === databases) return this.#listed.views
-    const views = [...databases.values()].flatMap(({ name: database, views = [] }) =>
-      views.map((view) => ({ database, changes: this.of(database, view.definition), ...view })),
+    const views = [...databases.values()].flatMap(({ name: database }) =>
+      this.#viewsOf(database).map((view) => ({ database, changes: this.of(database, view.definition), ...view })),
     )
     this.#listed = { databases, views }
     return views
@@ -255,8 +256,13 @@ export class ChangedBuckets {
   }
 
   #viewsOf(database: string): readonly MaterializedView[] {
-    return this.#state.database(database)?.views ?? []
+    const { views = [] } = this.#state.database(database) ?? {}
+    return views.some(isOfClosed) ? views.filter((view) => !isOfClosed(view)) : views
   }
+}
+
+function isOfClosed({ definition }: MaterializedView): boolean {
+  return isClosed(definition)
 }
 
 function keyOf(database: string, { name, createdNs }: Pick<ViewDefinition, 'name' | 'createdNs'>): string {

@@ -1,0 +1,86 @@
+/**
+ * Prints the continuous queries that go on with the results of a materialized view, on a server that computes no views. A query names
+ * each column, because it cannot keep the names of a wildcard's fields. It reads integers as floats where the view has stored floats.
+ */
+
+import type { FieldType } from '../../domain/field-type.js'
+import { finish } from '../../domain/work/steps.js'
+import type { Expr, Interval, SelectField } from '../../influxql/ast.js'
+import { longestNs } from '../../influxql/months.js'
+import { printStatement } from '../../influxql/print-statement.js'
+import { rewriteExpr } from '../../influxql/walk-expr.js'
+import type { ViewDefinition } from '../../metadata/materialized-view.js'
+import type { Database, RetentionPolicy } from '../../metadata/meta-state.js'
+import { isCalendar } from '../operators/window.js'
+import { storedColumns } from '../plan/column-kinds.js'
+import { checkViewPolicies } from './check-view.js'
+import { measurementRef, type ViewQuery, viewQueryOf } from './view-query.js'
+import { resultFields } from './view-shape.js'
+
+type FieldTypes = ReadonlyMap<string, ReadonlySet<FieldType>>
+
+/** The types of the fields in the two policies of a view, by measurement, as SHOW FIELD KEYS lists them. */
+export type StoredTypes = Record<'source' | 'target', ReadonlyMap<string, FieldTypes>>
+
+export type Continuation = { readonly statements: readonly string[] } | { readonly reason: string }
+
+const NO_FIELDS: FieldTypes = new Map()
+
+/** One statement for each measurement that the view reads. It is not for a rollup. */
+export function continueView(database: Database, definition: ViewDefinition, stored: StoredTypes): Continuation {
+  const view = viewQueryOf(definition)
+  const reason = checkViewPolicies(view, database)
+  if (reason !== null) return { reason }
+  const named = view.sources.flatMap(({ name, regex }) => (regex === null ? name : []))
+  const measurements = new Set([...named, ...[...stored.source.keys()].filter(view.reads)])
+  const statements = [...measurements].flatMap((measurement) => printQuery(database, view, measurement, stored) ?? [])
+  if (statements.length > 0) return { statements }
+  return { reason: `${view.sourcePolicy} has no fields that it reads` }
+}
+
+function printQuery(
+  { name: database, retentionPolicies }: Database,
+  view: ViewQuery,
+  measurement: string,
+  stored: StoredTypes,
+): string | null {
+  const source = stored.source.get(measurement) ?? NO_FIELDS
+  const target = stored.target.get(view.targetOf(measurement)) ?? NO_FIELDS
+  const fields = finish(
+    resultFields(
+      view,
+      storedColumns(source, () => []),
+    ),
+  ).map(
+    ({ expr, alias }): SelectField => ({ alias, expr: target.get(alias)?.has('float') ? asFloat(expr, source) : expr }),
+  )
+  if (fields.length === 0) return null
+  return printStatement({
+    kind: 'create-continuous-query',
+    name: view.keepsNames ? `${view.name}_${measurement}` : view.name,
+    database,
+    source: {
+      ...view.statement,
+      fields,
+      target: { ...measurementRef(view.targetOf(measurement), view.targetPolicy), database },
+      sources: [{ ...measurementRef(measurement, view.sourcePolicy), database }],
+      fill: { kind: 'none' },
+    },
+    resampleEvery: 0n,
+    resampleFor: resampledSpan(view, retentionPolicies.find(({ name }) => name === view.sourcePolicy)!),
+  })
+}
+
+/** Each run also computes the bucket before its own, for late points. It must not do so from a part of that bucket's points. */
+function resampledSpan({ window }: ViewQuery, { durationNs }: RetentionPolicy): Interval {
+  const span = isCalendar(window) ? ({ kind: 'months', count: 2 * window.months } as const) : 2n * window.intervalNs
+  return durationNs === 0n || durationNs > longestNs(span) ? span : 0n
+}
+
+function asFloat(expr: Expr, source: FieldTypes): Expr {
+  return rewriteExpr(expr, (node) => {
+    if (node.kind !== 'varref' || (node.type ?? 'field') !== 'field') return node
+    const types = source.get(node.name)
+    return types?.has('integer') || types?.has('unsigned') ? { ...node, type: 'float' } : node
+  })
+}
