@@ -19,7 +19,7 @@ import { coarseUnitOf, UNIT_NAMES } from '../operations/transfer/format-of-text.
 import { isInfluxExport } from '../operations/transfer/is-influx-export.js'
 import { isPipe } from '../operations/transfer/open-input.js'
 import { readStart } from '../operations/transfer/read-head.js'
-import { TIME_UNITS } from '../operations/transfer/table/cell.js'
+import { REPEATED_HOURS, TIME_UNITS } from '../operations/transfer/table/cell.js'
 
 const TABLE = 'CSV, JSON, PARQUET, XLSX'
 
@@ -32,6 +32,8 @@ const TABLE_FLAGS = {
   'timestamp-unit': 'give the unit of the times with --precision',
   'timestamp-format': 'give the unit of the times with --precision',
   timezone: 'the timestamps are Unix times',
+  'repeated-hour': 'the timestamps are Unix times',
+  date: 'the timestamps are Unix times',
   'decimal-comma': 'numbers have a decimal point there',
   separator: 'commas and spaces separate the parts of a line',
   'header-line': 'line protocol has no header',
@@ -116,6 +118,16 @@ EXIT CODES
       helpValue: 'ZONE',
       summary:
         'Time zone of times without one, such as Europe/Zurich or -08:00 [default: UTC on a machine in UTC; elsewhere the import asks].',
+    }),
+    'repeated-hour': Flags.option({ options: REPEATED_HOURS })({
+      helpGroup: TABLE,
+      summary:
+        'For local times that occur twice when clocks go back: skip the rows, take the first or the second hour, or trust their order [default: stop unless the rows prove the hour].',
+    }),
+    date: Flags.string({
+      helpGroup: TABLE,
+      helpValue: 'DATE',
+      summary: 'Date of all rows, for a text file with only times of day; with --timestamp-format, also a year.',
     }),
     'decimal-comma': Flags.boolean({
       allowNo: true,

@@ -63,7 +63,7 @@ test('rows without a time are counted, kept with their reason, and the rest is s
   expect(stderr).toContain('rejected 2: no time, or none that can be read')
   expect(exit).toBe(3)
   const kept = readFileSync(join(folder, 'times.errors'), 'utf8')
-  expect(kept).toContain('# {"ts":"never","host":"b","v":2}')
+  expect(kept).toContain('# line 3: {"ts":"never","host":"b","v":2}')
   // As a whole it is line protocol that writes nothing.
   expect(kept.split('\n').every((line) => line === '' || line.startsWith('#'))).toBe(true)
   expect(await ask('SELECT * FROM times')).toContain('times,,1767225600000000000,a,1')

@@ -10,7 +10,7 @@ import { RejectedLines } from '../../operations/rejected-lines.js'
 import { ImportState } from '../../operations/transfer/import-state.js'
 import type { TableTotals } from '../../operations/transfer/import-tables.js'
 import { isPipe, openInput } from '../../operations/transfer/open-input.js'
-import { TableFault, type TimeUnit } from '../../operations/transfer/table/cell.js'
+import { type RepeatedHour, TableFault, type TimeUnit } from '../../operations/transfer/table/cell.js'
 import { isDamage, isUnsupported } from '../../operations/transfer/table/damaged-files.js'
 import type { ReadingWishes, TableFile, TableFormat } from '../../operations/transfer/table/open-tables.js'
 import { checkEncoding, checkTimeZone } from '../../operations/transfer/table/values/check-names.js'
@@ -35,6 +35,8 @@ export interface TableFlags {
   readonly 'timestamp-unit': TimeUnit
   readonly 'timestamp-format'?: string
   readonly timezone?: string
+  readonly 'repeated-hour'?: RepeatedHour
+  readonly date?: string
   readonly 'decimal-comma'?: boolean
   readonly separator?: string
   readonly 'header-line'?: number
@@ -140,7 +142,8 @@ function aimOf(flags: ImportLinesFlags & TableFlags, { format, database }: Impor
   // Without these flags the aim is that of earlier releases, whose saved progress stays valid.
   const newer = [flags.duplicates, flags['skip-existing'], flags.missing, flags.rows]
   const rest = newer.some((value) => value !== undefined) ? newer : []
-  return JSON.stringify([...place, format, measurement, tags, map, dedup, column, unit, ...reading, ...rest])
+  const clock = [flags['repeated-hour'], flags.date].filter((value) => value !== undefined)
+  return JSON.stringify([...place, format, measurement, tags, map, dedup, column, unit, ...reading, ...rest, ...clock])
 }
 
 /** Runs `--schema-only`. */
@@ -204,6 +207,8 @@ export function wishesOf(flags: TableFlags, tempDir: string): ReadingWishes {
       unit: flags['timestamp-unit'],
       format: flags['timestamp-format'] ?? '',
       zone: flags.timezone === undefined ? '' : checkTimeZone(flags.timezone),
+      repeatedHour: flags['repeated-hour'],
+      date: flags.date,
       nowMs: Date.now(),
     },
     decimalSign: isComma === undefined ? null : isComma ? 'comma' : 'point',

@@ -105,7 +105,7 @@ async function* translateCsv(path: string, folder: string, input: Input): AsyncG
   const { wishesOf } = await import('../import/import-tables-command.js')
   const { signal } = new AbortController()
   const influxWrite = { now: new Date().toISOString() }
-  const wishes = { influxWrite, ...wishesOf({ 'timestamp-unit': input.precision }, folder) }
+  const wishes = { influxWrite, ...wishesOf({ 'timestamp-unit': input.precision, 'repeated-hour': 'order' }, folder) }
   const [table] = await openTables([{ path, format: 'csv' }], wishes, null, signal)
   const errors = new Map<number, string>()
   const refuse = (text: string, isKept = false): void => {

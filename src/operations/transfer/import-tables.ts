@@ -189,9 +189,9 @@ async function importTable(
   const { target, rejected, signal, limiter, progress } = options
   tally.open()
   let refusedCount = 0
-  const refuse = (_line: number, text: string, reason: string): void => {
+  const refuse = (line: number, text: string, reason: string): void => {
     refusedCount++
-    rejected.addText(text, reason)
+    rejected.addText(`line ${line}: ${text}`, reason)
   }
   try {
     for (const name of table.absent) progress.warn(`${table.path} has no column ${name}`)

@@ -1,6 +1,7 @@
 /** Files as loggers, meters and weather stations write them: each gives the right points, or a stop that names a flag. */
 
 import { afterEach, expect, test, vi } from 'vitest'
+import { selectParquet } from '../../operations/transfer/table/make-parquet.js'
 import { at, serveImports } from './run-import.js'
 
 const open = serveImports()
@@ -240,22 +241,140 @@ test('channels with their own times stop the import', async () => {
   expect(await place.points()).toEqual([`m b=2.5 ${BigInt(at('10:00')) + 30_000_000_000n}`])
 })
 
+const autumn = (clocks: string): string =>
+  `time,v\n${clocks.replace(/\S+ ?/g, (clock) => `2024-10-27 ${clock.trim()},1.5\n`)}`
+
 test.each([
-  ['01:50 02:10:05 02:10:03 02:30 02:50 02:10 02:30:01 03:10', true],
-  ['01:50 02:10:05 02:10:03 02:20 02:30', true],
-  ['01:45 02:00 02:00 02:15 02:30', true],
-  ['01:10 02:10:05 02:10:03 03:10', false],
-  ['01:30 02:00 02:30 02:00 02:30 03:00', false],
-])('the clocks %s leave a doubt about the repeated hour: %s', async (clocks, isUnsure) => {
-  const rows = clocks.split(' ').map((clock, i) => `2024-10-27 ${clock.padEnd(8, ':00')},${i}.5\n`)
-  const place = await open({ 'm.csv': `time,v\n${rows.join('')}` })
-  const { stderr } = await place.run('m.csv --timezone Europe/Berlin')
-  expect(stderr.includes('may be an hour off')).toBe(isUnsure)
+  '01:50 02:10 02:08 02:30 02:50 02:10 02:30 03:10',
+  '01:50 02:10 02:08 02:20 02:30',
+  '01:45 02:00 02:00 02:15 02:30',
+  '01:45 02:00 02:00',
+  '01:10 02:10 02:08 03:10',
+  '02:00 02:30 02:00 01:30',
+  '01:30 02:30 02:00',
+  '02:15 03:00',
+])('the clocks %s do not prove the repeated hour, so the import stops before it writes', async (clocks) => {
+  const place = await open({ 'm.csv': autumn(clocks) })
+  const { exit } = await place.run('m.csv --timezone Europe/Berlin --duplicates last')
+  const { hint } = await place.run('m.csv --timezone Europe/Berlin')
+  expect([exit, await place.points()]).toEqual([2, []])
+  expect(await place.follow(hint)).toMatchObject({ exit: 3, stderr: expect.stringContaining('show this time twice') })
+  expect(await place.points()).toHaveLength(clocks.split(' ').filter((clock) => !clock.startsWith('02')).length)
 })
 
-test('a row at which the clock goes back a second time is rejected', async () => {
-  const rows = ['01:30', '02:30', '02:00', '02:30', '02:15', '03:00'].map((clock, i) => `2024-10-27 ${clock},${i}.5\n`)
-  const place = await open({ 'm.csv': `time,v\n${rows.join('')}` })
-  expect((await place.run('m.csv --timezone Europe/Berlin')).exit).toBe(3)
-  expect((await place.points()).map((point) => point.split(' ')[1]).join()).toBe('v=0.5,v=1.5,v=2.5,v=3.5,v=5.5')
+test.each([
+  ['first', ['00:08', '00:10']],
+  ['second', ['01:08', '01:10']],
+  ['order', ['00:10', '01:08']],
+])('--repeated-hour %s decides the hour', async (choice, times) => {
+  const place = await open({ 'm.csv': autumn('02:10 02:08') })
+  expect((await place.run(`m.csv --timezone Europe/Berlin --repeated-hour ${choice}`)).exit).toBe(0)
+  expect(await place.points()).toEqual(times.map((time) => `m v=1.5 ${at(`2024-10-27T${time}`)}`))
+})
+
+const table = (title: string, row: number): string => `${title}time,v\n2025-05-01T${HOURS[row]}:00Z,${row}.5\n`
+
+test.each([
+  ['Logger A\n', 'Logger B\n', 'Logger\\ A', 'Logger\\ B'],
+  ['# cellar\n', '\n# roof\n', '#\\ cellar', '#\\ roof'],
+  ['4711\n', '4712\n', '4711', '4712'],
+  ['Serial,11\n', 'Serial,12\n', 'Serial\\ 11', 'Serial\\ 12'],
+  ['Log\nSite,cellar\n', 'Log\nSite,roof\n', 'Log\\ Site\\ cellar', 'Log\\ Site\\ roof'],
+])('a second table with another title than %j is not merged without a flag', async (first, second, a, b) => {
+  const place = await open({ 'm.csv': table(first, 0) + table(second, 1) })
+  const { exit, hint } = await place.run('m.csv')
+  expect([exit, await place.points()]).toEqual([2, []])
+  expect((await place.follow(hint)).exit).toBe(0)
+  expect((await place.run('m.csv -m joined --map title=skip')).exit).toBe(0)
+  expect(await place.points()).toEqual([
+    ...pointsOf('joined', 'v=0.5', 'v=1.5'),
+    ...pointsOf(`m,title=${a}`, 'v=0.5'),
+    ...pointsOf(`m,title=${b}`, '', 'v=1.5'),
+  ])
+})
+
+test.each(['Logger A\n', ''])('a second table with the title %j continues Logger A', async (title) => {
+  const place = await open({ 'm.csv': table('Logger A\n', 0) + table(title, 1) })
+  expect((await place.run('m.csv')).exit).toBe(0)
+  expect(await place.points()).toEqual(pointsOf('m', 'v=0.5', 'v=1.5'))
+})
+
+test.each(['-200', '-7999', '-888.88', '-99.9'])('%s far below the readings may be a mark', async (mark) => {
+  const place = await open({ 'm.csv': hourly('c', '-12.5', mark, '1200.5') })
+  const { exit, hint } = await place.run('m.csv')
+  expect([exit, await place.points()]).toEqual([2, []])
+  await place.follow(hint)
+  expect(await place.points()).toEqual(pointsOf('m', 'c=-12.5', '', 'c=1200.5'))
+})
+
+test.each(['-1500.5 -700.5 300.5', '-1532.5 300.5', '-122.33 -122.33', '-99 -71.5', '-40.5 20.5'])(
+  '%s are readings',
+  async (text) => {
+    const place = await open({ 'm.csv': hourly('c', ...text.split(' ')) })
+    expect((await place.run('m.csv')).exit).toBe(0)
+    expect(await place.points()).toEqual(pointsOf('m', ...text.split(' ').map((value) => `c=${value}`)))
+  },
+)
+
+test.each(['m.csv', 'm.parquet'])('a low number that repeats in %s may be a mark', async (name) => {
+  const select = 'SELECT 1746086400 + t AS time, c FROM (VALUES (0, -32768), (1, -12), (2, -32768)) AS rows(t, c)'
+  const place = await open({ 'm.csv': hourly('c', '-32768', '-12', '-32768'), 'm.parquet': selectParquet(select) })
+  const { hint } = await place.run(name)
+  expect(hint).toContain('--missing=-32768')
+  await place.follow(hint)
+  expect(await place.points()).toEqual([expect.stringContaining('c=-12i')])
+})
+
+test('south and west are negative in a coordinate, and W is watts elsewhere', async () => {
+  const place = await open({ 'm.csv': hourly('Latitude,lon,latent', '0.5 N,78.5 W,3 W', '0.25 S,78.25 W,4 W') })
+  await place.run('m.csv')
+  expect(await place.points()).toEqual(
+    pointsOf('m', 'Latitude=0.5,latent=3,lon=-78.5', 'Latitude=-0.25,latent=4,lon=-78.25'),
+  )
+})
+
+test.each([
+  'Time (MST),v\n2025-05-01 01:00,1.5\n',
+  'Times in MST\ntime,v\n2025-05-01 01:00,1.5\n',
+  'Time zone: Mountain\ntime,v\n2025-05-01 01:00,1.5\n',
+  'time,v\nMST,kW\n2025-05-01 01:00,1.5\n',
+])('a zone in the header of %j is not taken for UTC', async (text) => {
+  const place = await open({ 'm.csv': text })
+  const { exit, hint } = await place.run('m.csv')
+  expect([exit, await place.points()]).toEqual([2, []])
+  await place.follow(hint.replace('ZONE', 'GMT-7'))
+  expect(await place.points()).toEqual(pointsOf('m', 'v=1.5'))
+})
+
+test.each([
+  ['Uhrzeit;v\n08:00:00;1,5\n', '--date 2025-05-01'],
+  [
+    '121,800,1.5\n',
+    `--date 2025 --timestamp-column column0,column1 --timestamp-format '%Y %j %H%M' --map column2=field:v`,
+  ],
+])('--date completes the times of %j', async (text, flags) => {
+  const place = await open({ 'm.csv': text })
+  expect(await place.run('m.csv')).toMatchObject({ exit: 2, stderr: expect.stringContaining('--date') })
+  await place.run(`m.csv ${flags}`)
+  expect(await place.points()).toEqual(pointsOf('m', 'v=1.5'))
+})
+
+test('a repeated column of words is named after the column to its left', async () => {
+  const place = await open({ 'm.csv': hourly('U,Unit,I,Unit', '1.5,V,2.5,A') })
+  await place.run('m.csv')
+  expect(await place.points()).toEqual(pointsOf('m', 'I=2.5,I_Unit="A",U=1.5,U_Unit="V"'))
+})
+
+test('a mostly empty column Time gives way to a full one whose name has a unit', async () => {
+  const rows = HOURS.map((hour, row) => `2025-05-01 ${hour},${row === 0 ? 96 : ''},1.5\n`)
+  const place = await open({ 'm.csv': `Timestamp(UTC),Time,v\n${rows.join('')}` })
+  await place.run('m.csv')
+  expect(await place.points()).toEqual(pointsOf('m', 'Time=96i,v=1.5', 'v=1.5', 'v=1.5', 'v=1.5'))
+})
+
+test('the hint for small numbers has the unit of their column', async () => {
+  const place = await open({ 'm.csv': 'Time (ms),v\n1500,1.5\n' })
+  const { hint } = await place.run(`m.csv --timestamp-column 'Time (ms)'`)
+  await place.follow(hint)
+  expect(await place.points()).toEqual(['m v=1.5 1500000000'])
 })

@@ -126,13 +126,13 @@ test.each([
   expect(await place.points()).toEqual(points(...times))
 })
 
-test('the hour that clocks show twice, in two files, warns alone and stops together', async () => {
+test('the hour that clocks show twice, in two files, stops alone and together', async () => {
   const [a, b] = [
     '2025-10-26 01:30,1\n2025-10-26 02:00,2\n2025-10-26 02:30,3\n',
     '2025-10-26 02:00,4\n2025-10-26 02:30,5\n2025-10-26 03:00,6\n',
   ]
   const place = await open({ 'a.csv': `time,v\n${a}`, 'b.csv': `time,v\n${b}`, 'm.csv': `time,v\n${a}time,v\n${b}` })
-  expect((await place.run(`b.csv ${BERLIN} --dry-run`)).stderr).toContain('2025-10-26 02:00 is in the hour')
+  expect((await place.run(`b.csv ${BERLIN} --dry-run`)).stderr).toContain('show 2025-10-26 02:00 twice')
   const together = await place.run(`a.csv b.csv -m m ${BERLIN}`)
   expect(together).toMatchObject({ exit: 2, stderr: expect.not.stringContaining('--duplicates keep') })
   expect(await place.run(`m.csv ${BERLIN}`)).toMatchObject({ exit: 0, stderr: expect.not.stringContaining('twice') })

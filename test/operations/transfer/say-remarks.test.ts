@@ -60,9 +60,3 @@ test('only plain texts that repeat are suggested as tags', async () => {
   expect(await warningOf((row) => `h${row % 2}`)).toMatch(/^1 of 20 rows .*\. --tags host may keep them apart;/)
   expect(await warningOf((row) => `h${row}`)).toMatch(/^1 of 20 rows [^;]*\. --duplicates keep/)
 })
-
-test('rows in the hour that clocks show twice are told as such', async () => {
-  const rows = ['02:00:00,1', '02:10:00,2', '02:10:00,3', '02:20:00,4'].map((row) => `2024-10-27 ${row}`)
-  const warnings = await warningsOf([`time,v\n${rows.join('\n')}\n`], { zone: 'Europe/Zurich' })
-  expect(warnings.at(-1)).toContain('1 of them is in the hour that repeats')
-})

@@ -8,7 +8,7 @@ import { isValid, type PointColumns } from '../../../engine/index.js'
 import { TableFault } from '../table/cell.js'
 import type { ReadingWishes } from '../table/open-tables.js'
 import type { PointTable } from '../table/point-table.js'
-import { offsetsOf, repeatedClocksOf, repeatedHoursOf } from '../table/values/local-clock.js'
+import { offsetsOf, repeatedClocksOf } from '../table/values/local-clock.js'
 import { parseStart } from '../table/values/read-time.js'
 import type { SortedRow } from './row-sorter.js'
 import { areFewForTag, isIdentifierName, TAG_VALUES_MAX } from './tag-candidates.js'
@@ -29,7 +29,6 @@ export const LAST = '--duplicates last'
 export class Losses {
   readonly #tables: readonly PointTable[]
   readonly #wishes: ReadingWishes
-  readonly #isRepeatedHour: (ns: bigint) => boolean
   /** Field of strings or identifiers → some of its different values. */
   readonly #texts = new Map<string, Set<string>>()
   /** Number of a field → the rows that change its value. */
@@ -39,12 +38,10 @@ export class Losses {
   #first: SortedRow | null = null
   #count = 0
   #lostCount = 0
-  #repeatedHourCount = 0
 
   constructor(tables: readonly PointTable[], wishes: ReadingWishes) {
     this.#tables = tables
     this.#wishes = wishes
-    this.#isRepeatedHour = repeatedHoursOf(wishes.time.zone)
     const isZoneOpen = wishes.time.zone === '' && tables.some(({ isLocal }) => isLocal)
     this.#zones = isZoneOpen ? ZONES.map((name) => ({ name, isTwice: repeatedClocksOf(name) })) : []
   }
@@ -66,7 +63,6 @@ export class Losses {
     this.#count++
     this.#zones = this.#zones.filter(({ isTwice }) => isTwice(row.ns))
     for (const field of changed) this.#changes.set(field, (this.#changes.get(field) ?? 0) + 1)
-    if (this.#isRepeatedHour(row.ns)) this.#repeatedHourCount++
     if (changed.length > 0 && !this.#tables[row.file].isDataFile) this.#lostCount++
   }
 
@@ -80,7 +76,7 @@ export class Losses {
     if (this.#lostCount > 0) {
       throw new TableFault(
         `${this.#lostCount} of ${rowCount} rows have the series and time of another row and other values, so only the last would stay (${place}). ${advice}; ${LAST} accepts the loss`,
-        { answers: ways.length === 0 && this.#repeatedHourCount > 0 ? [] : [...ways.map(([flag]) => flag), LAST] },
+        { answers: [...ways.map(([flag]) => flag), LAST] },
       )
     }
     return `${this.#count} of ${rowCount} rows have the same series and time as another row, and only the last one of them is kept (${place}); ${advice}`
@@ -88,18 +84,13 @@ export class Losses {
 
   /** What may be wrong where no flag is known to help. */
   #causes(table: PointTable): string[] {
-    const twice = this.#repeatedHourCount
     const times = table.describe(table.measurements[0]).filter(({ role }) => role === 'time')
     const { zone } = this.#wishes.time
     const { ns } = this.#first!
     const isMidnight = (ns + offsetsOf(zone || 'UTC')(ns)) % 86_400_000_000_000n === 0n
-    return [
-      twice > 0 &&
-        `${twice} of them ${twice === 1 ? 'is' : 'are'} in the hour that repeats when daylight saving time ends: only one file with both hours in order, or times with an offset such as +01:00, keep both`,
-      times.length === 1 &&
-        isMidnight &&
-        `if a column has the time of day, name it too: --timestamp-column ${quoteForShell(`${times[0].column},COLUMN`)}`,
-    ].filter((cause) => cause !== false)
+    if (times.length !== 1 || !isMidnight) return []
+    const flag = `--timestamp-column ${quoteForShell(`${times[0].column},COLUMN`)}`
+    return [`if a column has the time of day, name it too: ${flag}`]
   }
 
   #ways(
@@ -133,11 +124,10 @@ export class Losses {
         'adds the time of day',
       ],
       chosen.length > 0 && [`--tags ${tagList}`, 'may keep them apart'],
-      this.#wishes.dedupColumn === '' &&
-        this.#repeatedHourCount < this.#count && [
-          KEEP,
-          'keeps every row, and moves the later ones by a nanosecond (add --skip-existing COLUMN if deliveries overlap)',
-        ],
+      this.#wishes.dedupColumn === '' && [
+        KEEP,
+        'keeps every row, and moves the later ones by a nanosecond (add --skip-existing COLUMN if deliveries overlap)',
+      ],
     ]
     return ways.filter((way) => way !== false)
   }

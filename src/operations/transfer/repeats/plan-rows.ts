@@ -60,7 +60,12 @@ async function planRepeats(
   const { duplicates, keyColumn, reading, place, signal, progress } = options
   const key = keyColumn === '' ? null : keyNameOf(tables, keyColumn)
   const isRanked = reading.dedupColumn !== ''
-  if (duplicates === 'last' && key === null && !isRanked) return new RowFates([])
+  if (duplicates === 'last' && key === null && !isRanked) {
+    // A doubt about the repeated hour has to stop the import before it writes.
+    const local = tables.filter(({ hasNamedZone }) => hasNamedZone)
+    await readAll(local, options, () => {})
+    return new RowFates([])
+  }
   const spans = new SeriesSpans()
   const ranges = new Map<string, TimeRange>()
   if (key === null) {

@@ -136,6 +136,8 @@ function findTimes(
   const named = TIMESTAMP_NAMES.map((name) => free.find((index) => lower[index] === name)).find(
     (index) => index !== undefined && (cellsOf(index).length > 0 || whole.length === 0),
   )
+  const filled = free.find((index) => isTimeWithUnit(names[index]) && cellsOf(index).length === rows.length)
+  if (named !== undefined && 2 * cellsOf(named).length < rows.length && filled !== undefined) return [filled]
   if (named !== undefined) {
     const isOtherTime = (index: number) =>
       lower[index] === lower[named] && rows.some((row) => row[index] !== null && row[index] !== row[named])
@@ -152,6 +154,8 @@ function findTimes(
   if (whole.length === 2 && START_NAMES.test(lower[whole[0]]) && END_NAMES.test(lower[whole[1]])) return [whole[0]]
   if (whole.length === 0 && days.length === 1) return withClock(days[0])
   if (isIndex) return [0]
+  const clocks = having('clock').filter((index) => CLOCK_NAMES.test(lower[index]))
+  if (whole.length + days.length === 0 && clocks.length === 1) return clocks
   const counts = free.filter((index) => cellsOf(index).length > 0 && cellsOf(index).every(isUnixTime))
   const isOnly = whole.length + days.length === 0 && counts.length === 1
   return isOnly && isTimeWithUnit(names[counts[0]]) ? counts : []
@@ -200,7 +204,10 @@ export function timeFlagsOf(
     .filter(({ shape }) => shape === 'date' || shape === 'both')
     .flatMap(({ name, isDay }) => (isDay && clock !== undefined ? [`${name},${clock.name}`, name] : [name]))
   const counts = columns.filter(({ isCount }) => isCount).map(({ name }) => name)
-  return [...new Set([...dates, ...names.filter(isTimeWithUnit), ...counts])]
+  const choices = new Set([...dates, ...names.filter(isTimeWithUnit), ...counts])
+  // The first column of a table without names may be only a part of the time.
+  if (choices.size === 0 && taken.length === 1 && names[1] === 'column1') choices.add('COLUMN,COLUMN')
+  return [...choices]
     .filter((choice) => choice !== taken.join(','))
     .slice(0, 3)
     .map((choice) => `--timestamp-column ${quoteForShell(choice)}`)

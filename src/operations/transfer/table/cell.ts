@@ -15,6 +15,10 @@ export interface OddCell {
 export const TIME_UNITS = ['auto', 's', 'ms', 'us', 'ns'] as const
 export type TimeUnit = (typeof TIME_UNITS)[number]
 
+/** What a time means that clocks show twice. `order`: the second hour begins where the clock of a series goes back. */
+export const REPEATED_HOURS = ['skip', 'first', 'second', 'order'] as const
+export type RepeatedHour = (typeof REPEATED_HOURS)[number]
+
 /** null = an empty cell. Times of spreadsheets are ISO texts. */
 export type Cell = string | number | bigint | boolean | null
 
@@ -47,6 +51,8 @@ export interface Heading {
   readonly floats?: ReadonlySet<number>
   /** The zone that the file states for times without one. */
   readonly zone?: string | undefined
+  /** The lines above the names, as one text. */
+  readonly title?: string | undefined
   /** The time has InfluxDB's data type `dateTime`: each cell is a text or a number, by default of nanoseconds. */
   readonly hasDateTime?: boolean
   /** The table is an answer of Flux without annotations. */

@@ -12,7 +12,6 @@ import type { Cell } from './cell.js'
 import { exact } from './fields/decide-scale.js'
 import type { FieldDecision } from './fields/field-types.js'
 import { type RowLayout, tagValueOf } from './row-layout.js'
-import type { SeenHour } from './values/local-clock.js'
 import { isNoValue, isUnavailable, readBoolean, readFloat, readInteger } from './values/read-number.js'
 import { splitQuantity } from './values/units.js'
 
@@ -33,7 +32,6 @@ export interface DecidedField extends FieldDecision {
 /** Counts cells that cannot be read as the type that the user or the file named. */
 export class LostCells {
   readonly #counts = new Map<string, number>()
-  readonly unsureHours = new Set<SeenHour>()
 
   add({ name, type }: DecidedField, count: number): void {
     const what = `values of ${name} cannot be read as ${type} and were left out`
@@ -41,14 +39,7 @@ export class LostCells {
   }
 
   get warnings(): readonly string[] {
-    const warnings = [...this.#counts].map(([what, count]) => `${count} ${what}`)
-    const [hour] = this.unsureHours
-    if (hour === undefined) return warnings
-    const clock = new Date(Number(hour.firstNs / 1_000_000n)).toISOString().slice(0, 16).replace('T', ' ')
-    return [
-      ...warnings,
-      `${clock} is in the hour that repeats when daylight saving time ends, and the file has that hour only once or out of order, so its rows may be an hour off and replace other points; import both hours as one file, name each sensor with --tags, or write times with an offset`,
-    ]
+    return [...this.#counts].map(([what, count]) => `${count} ${what}`)
   }
 }
 

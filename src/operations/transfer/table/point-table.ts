@@ -32,10 +32,12 @@ export interface PointTable {
   survey(fields: FieldSurvey, signal: AbortSignal): Promise<void>
   /** Decides the types of fields. Call it after `survey` of all files. */
   decide(fields: FieldSurvey, existing: ReadonlyMap<string, ExistingTypes>): void
-  /** May be called several times, and always gives the same batches. */
+  /** Each call gives the same batches. Throws `TableFault` at the end if the rows leave a repeated hour in doubt. */
   read(signal: AbortSignal, refuse: RefuseLine): AsyncGenerator<RowBatch>
   /** Some times have no zone from the file or from a flag. Known after `survey`. */
   readonly isLocal: boolean
+  /** Some times are in the zone of a place, whose clocks may change. Known after `survey`. */
+  readonly hasNamedZone: boolean
   /** The file is of a data directory: a repeated point in it was written twice, and only one value counts. */
   readonly isDataFile: boolean
   /** What the user may not expect, known before anything is written. Complete after `decide`. */

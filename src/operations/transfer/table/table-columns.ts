@@ -16,8 +16,8 @@ import {
 import { checkColumnCount, type Heading, type Role, type RowBlock, TableFault, type TimeUnit } from './cell.js'
 import { withFraction } from './fraction-column.js'
 import { type FieldPlace, layOut, type RowLayout } from './row-layout.js'
-import type { TimeWishes } from './values/decide-time.js'
-import { zoneInName, zoneOfPerformanceLog } from './values/parse-zone.js'
+import { PARTS_ADVICE, type TimeWishes } from './values/decide-time.js'
+import { fixedOffsetNs, zoneInName, zoneMentionIn, zoneOfPerformanceLog } from './values/parse-zone.js'
 import { isHalfOfDay } from './values/time-cell.js'
 
 export interface TableColumnsOptions {
@@ -56,6 +56,8 @@ export class TableColumns {
   /** Unit of times, when the file itself tells it. */
   timeUnit: TimeUnit = 'auto'
   readonly remarks = new Set<string>()
+  hasNamedZone = false
+  #zoneMention: string | undefined
 
   constructor(options: TableColumnsOptions) {
     this.#options = options
@@ -131,7 +133,19 @@ export class TableColumns {
     for (const index of layout.times) this.#found.add(heading.names[index])
     if (layout.timeUnit !== 'auto') this.timeUnit = layout.timeUnit
     this.#layout = { heading, layout, zone: this.#zoneOf(heading, layout) }
+    this.hasNamedZone ||= this.zone.length > 0 && this.zone !== 'UTC' && fixedOffsetNs(this.zone) === null
+    const labels = [heading.names, ...(heading.units ?? [])].flatMap((row) => layout.times.map((index) => row[index]))
+    if (this.zone === '') this.#zoneMention ??= zoneMentionIn([...labels, heading.title].join())
     return layout
+  }
+
+  /** Call it if times have no zone. People write `MST` above times with daylight saving time too, so the user decides. */
+  refuseMentionedZone(): void {
+    if (this.#zoneMention === undefined) return
+    throw new TableFault(
+      `its header mentions "${this.#zoneMention}", but its times have no offset; add --timezone with a place such as America/Denver if the clock follows daylight saving time, or else with an offset such as GMT-7`,
+      { answers: ['--timezone ZONE'] },
+    )
   }
 
   /** The fields of rows whose column `_field` has `rowField`. A `--map` for that name gives it another name or type. */
@@ -199,7 +213,8 @@ export class TableColumns {
     if (isTimeMissing) throw missingColumn(this.#timeNames[0], names, this.otherTimes)
     if (!this.#options.isSparse && this.absent.length > 0) throw missingColumn(this.absent[0], names)
     if (hasRows && this.#timeNames.length === 0) {
-      throw new TableFault(`no column is the time; name it with --timestamp-column (there are ${names.join(', ')})`, {
+      const advice = `name it with --timestamp-column (there are ${names.join(', ')}). ${PARTS_ADVICE}`
+      throw new TableFault(`no column is the time; ${advice}`, {
         answers: this.otherTimes.length > 0 ? this.otherTimes : ['--timestamp-column NAME'],
       })
     }

@@ -3,6 +3,7 @@
  * times are written and which type each field has. Later readings turn rows into points.
  */
 
+import { upsert } from '../../../engine/client.js'
 import { SQL_TYPE } from '../../../engine/index.js'
 import { indexOfName } from './assign-roles.js'
 import type { Cell, Heading, RefuseLine, RowBlock, TableSource } from './cell.js'
@@ -16,9 +17,9 @@ import type { RowLayout } from './row-layout.js'
 import { type AnswerContext, explainAnswer } from './sources/flux-answer.js'
 import { TableColumns, type TableColumnsOptions } from './table-columns.js'
 import { TimeProfile, type TimeWishes, UTC_ASSUMED } from './values/decide-time.js'
-import { localToUtc } from './values/local-clock.js'
+import { LocalClock } from './values/local-clock.js'
 import type { IsMark } from './values/missing-marks.js'
-import { type LocalToUtc, readTime, type TimeFormat } from './values/read-time.js'
+import { readTime, type TimeFormat } from './values/read-time.js'
 import { type TimeCell, timeCellOf } from './values/time-cell.js'
 
 export interface TextTableOptions extends TableColumnsOptions, AnswerContext {
@@ -78,6 +79,10 @@ export class TextTable implements PointTable {
     return this.#times.isLocal && this.#isZoneOpen
   }
 
+  get hasNamedZone(): boolean {
+    return this.#columns.hasNamedZone
+  }
+
   /** The first reading. Throws `TableFault` when a flag names a column that does not exist. */
   async survey(fields: FieldSurvey, signal: AbortSignal): Promise<void> {
     const { source } = this.#options
@@ -130,6 +135,7 @@ export class TextTable implements PointTable {
       { ...time, unit },
       this.#columns.otherTimes,
     )
+    if (this.isLocal) this.#columns.refuseMentionedZone()
     this.#timeFormat = format.kind === 'days' ? { ...format, is1904: source.is1904 ?? false } : format
     this.#fields.decide(fields, existing)
   }
@@ -146,30 +152,30 @@ export class TextTable implements PointTable {
 
   async *#timedBlocks(signal: AbortSignal, refuse: RefuseLine): AsyncGenerator<TimedBlock> {
     const format = this.#timeFormat!
-    let series: () => string = () => ''
-    const clocks = new Map<string, LocalToUtc>()
+    const clocks = new Map<string, LocalClock>()
     for await (const block of this.#blocks(refuse)) {
       signal.throwIfAborted()
       const layout = this.#columns.layoutOf(block)
       const { zone } = this.#columns
-      const toUtc = clocks.get(zone) ?? localToUtc(zone, () => series(), this.#lost.unsureHours)
-      clocks.set(zone, toUtc)
+      const clock = upsert(clocks, zone, () => new LocalClock(zone, this.#options.time.repeatedHour))
       const times = new BigInt64Array(block.rows.length)
       const identity = identityOf(layout)
       const isTimed = block.rows.map((row, index) => {
-        series = () => seriesKey(row, identity)
+        clock.refusal = null
+        clock.seriesOfRow = () => seriesKey(row, identity)
         const cell = this.#timeCell(row, layout.times)
-        const ns = addFraction(readTime(cell, format, toUtc), row, layout)
+        const ns = addFraction(readTime(cell, format, clock.toUtc), row, layout)
         if (ns !== null) times[index] = ns
         else {
           const line = block.lines[index]
-          this.#noTimeReason ??= `${NO_TIME}${cell === null ? '' : `, such as ${cell}`} in line ${line}`
-          refuse(line, this.#rowText(block, row), this.#noTimeReason)
+          const example = `${cell === null ? '' : `, such as ${cell}`} in line ${line}`
+          refuse(line, this.#rowText(block, row), clock.refusal ?? (this.#noTimeReason ??= NO_TIME + example))
         }
         return ns !== null
       })
       yield { block, layout, times, isTimed }
     }
+    for (const clock of clocks.values()) clock.check(this.path)
   }
 
   #batchOf({ rows, heading }: RowBlock, layout: RowLayout, group: RowGroup, times: BigInt64Array): RowBatch {

@@ -40,7 +40,7 @@ function generate(random: Random) {
         .padStart(7, separator === ' ' ? '0' : ' '),
     (value: number) => (value < 0 ? '-' : '') + Math.abs(value).toFixed(2).padStart(7, '0'),
   ])
-  const reading = (): number => (random.below(2000) - 500) / 4 + 0.5
+  const reading = (): number => (random.below(2000) - 390) / 4 + 0.5
   const rows = Array.from({ length: random.pick([1, 3, 8, stepHours === 'year' ? 12 : 40]) }, (_, row) => ({
     ns: BigInt(timeOf(row)) * 1_000_000n,
     temp: reading(),

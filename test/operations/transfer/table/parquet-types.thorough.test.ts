@@ -135,7 +135,12 @@ test('the values of every flat type come back equal, beside times of every unit'
       ns: value * UNITS[unit],
       ...Object.fromEntries(Object.entries(one).flatMap(([name, pair]) => (pair === null ? [] : [[name, pair[1]]]))),
     }))
-    expect((await readTables({ 'm.parquet': bytes })).rows).toEqual(expected)
+    // A random number may look like a placeholder. The type that the question names keeps it.
+    const maps: string[] = []
+    const ask = async () =>
+      /missing value\? .*--map (\S+)/.exec((await refusalOf({ 'm.parquet': bytes }, { maps })) ?? '')
+    for (let asked = await ask(); asked !== null; asked = await ask()) maps.push(asked[1])
+    expect((await readTables({ 'm.parquet': bytes }, { maps })).rows).toEqual(expected)
   })
   await fc.assert(check, { seed: shiftSeed(24), numRuns: repetitions({ short: 6, long: 15 }), endOnFailure: true })
 })

@@ -16,6 +16,8 @@ export interface TableWishes extends Partial<Omit<ReadingWishes, 'roles' | 'time
   readonly unit?: ReadingWishes['time']['unit']
   readonly format?: string
   readonly zone?: string
+  readonly repeatedHour?: ReadingWishes['time']['repeatedHour']
+  readonly date?: string
 }
 
 export interface ReadTables {
@@ -29,7 +31,17 @@ export interface ReadTables {
 const NOW_MS = Date.UTC(2026, 0, 1)
 
 export function wishesOf(wishes: TableWishes, tempDir: string): ReadingWishes {
-  const { tags = [], maps = [], timestampColumn, unit = 'auto', format = '', zone = '', ...rest } = wishes
+  const {
+    tags = [],
+    maps = [],
+    timestampColumn,
+    unit = 'auto',
+    format = '',
+    zone = '',
+    repeatedHour,
+    date,
+    ...rest
+  } = wishes
   return {
     measurement: '',
     decimalSign: null,
@@ -45,7 +57,7 @@ export function wishesOf(wishes: TableWishes, tempDir: string): ReadingWishes {
     tempDir,
     ...rest,
     roles: { tags, maps, timestampColumns: timestampColumn === undefined ? [] : [timestampColumn] },
-    time: { unit, format, zone, nowMs: NOW_MS },
+    time: { unit, format, zone, repeatedHour, date, nowMs: NOW_MS },
   }
 }
 

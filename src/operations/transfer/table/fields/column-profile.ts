@@ -2,7 +2,8 @@
 
 import type { FieldType } from '../../../../engine/index.js'
 import type { Cell, DecimalSign, OddCell } from '../cell.js'
-import { isRounded, isUnavailable, KIND, KIND_COUNT, kindOf } from '../values/read-number.js'
+import { mayBeMark } from '../values/missing-marks.js'
+import { isRounded, isUnavailable, KIND, KIND_COUNT, kindOf, readFloat } from '../values/read-number.js'
 import { splitQuantity, unitOf } from '../values/units.js'
 import type { AskedNumbers } from './asked-numbers.js'
 import { DroppedUnits } from './dropped-units.js'
@@ -70,6 +71,9 @@ export class ColumnProfile {
   readonly #counts = new Uint32Array(KIND_COUNT)
   readonly #specials = new Map<Special, { count: number; readonly first: OddCell }>()
   #least = 0
+  /** The least of the other numbers; 0 when none is negative. */
+  #nextLeast = 0
+  #isLeastRepeated = false
   #isSettled = false
   readonly #firsts = new Map<Example, OddCell>()
 
@@ -96,9 +100,7 @@ export class ColumnProfile {
     } else if (isTyped && typeof cell === 'string' && kind === KIND.boolean) kind = KIND.text
     const count = ++this.#counts[kind]
     if (kind & SOME_NUMBER && (typeof cell !== 'string' || cell.includes('-'))) {
-      this.#noteNumber(
-        typeof cell === 'string' ? Number.parseFloat(cell.replace(',', '.').replaceAll(' ', '')) : Number(cell),
-      )
+      this.#noteNumber(readFloat(cell, (kind & SOME_POINT) === 0 || kind === OPEN_COMMA))
     }
     // Only the first cell of a kind is kept as an example.
     if (count === 1) this.#keepFirst(kind, { text: String(cell), line })
@@ -131,7 +133,9 @@ export class ColumnProfile {
   }
 
   #noteNumber(value: number): void {
-    if (value < this.#least) this.#least = value
+    if (value <= this.#least) this.#isLeastRepeated = value === this.#least
+    if (value < this.#least) [this.#least, this.#nextLeast] = [value, this.#least]
+    else if (value > this.#least && value < this.#nextLeast) this.#nextLeast = value
   }
 
   #countSpecial(special: Special, text: string, line: number): void {
@@ -154,9 +158,9 @@ export class ColumnProfile {
     else if ((kind & SOME_NUMBER) !== 0 && (kind & SOME_POINT) === 0) keep('comma')
   }
 
-  /** Adds a column of a file whose columns have types. `least`: its least number. */
-  addType(type: FieldType, least: number): void {
-    this.#noteNumber(least)
+  /** Adds a column of a file whose columns have types. `lows`: its least numbers. */
+  addType(type: FieldType, lows: readonly number[]): void {
+    for (const low of lows) this.#noteNumber(low)
     const { text, boolean, large, pointInteger, pointFloat, commaInteger, commaFloat } = KIND
     const integer = pointInteger | commaInteger
     const kind = { string: text, boolean, integer, unsigned: integer | large, float: pointFloat | commaFloat }[type]
@@ -190,6 +194,10 @@ export class ColumnProfile {
   /** The least number; 0 when none is negative. */
   get least(): number {
     return this.#least
+  }
+
+  get mayLeastBeMark(): boolean {
+    return mayBeMark(this.#least, this.#nextLeast, this.#isLeastRepeated)
   }
 
   /** The first cell that stands for no value, such as N/A. */

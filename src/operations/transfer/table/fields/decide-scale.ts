@@ -16,6 +16,10 @@ export interface Scale {
   readonly remark: string
 }
 
+/** Under such a name, `N` and `W` are not newtons and watts. */
+const COORDINATE = /(?<![a-z])(?:(?:lat|lon|lng)(?![a-z])|latit|lon[gt]it|long$)/i
+const COMPASS = new Map(Object.entries({ N: 1, E: 1, S: -1, W: -1 }))
+
 /**
  * null when the column has no numbers with known units, or is text. `isWanted`: the user or the target asks for
  * numbers. Throws `TableFault` when the units are ambiguous.
@@ -24,6 +28,11 @@ export function decideScale(question: FieldQuestion, profile: ColumnProfile, isW
   const { units } = profile
   if (units === null) return null
   const { field, column, toldUnit } = question
+  if (COORDINATE.test(column || field) && units.firsts.keys().every((text) => COMPASS.has(text))) {
+    if (!isWanted && (units.count !== profile.wordCount || profile.areStringsStated)) return null
+    const factors = new Map([...COMPASS].filter(([text]) => units.firsts.has(text)))
+    return { factors, remark: `${field} is stored as a coordinate, in which S and W are negative` }
+  }
   const stated = toldUnit ? [toldUnit] : [...(question.units ?? []), ...unitsInName(field), ...unitsInName(column)]
   const isStated = (text: string): boolean => stated.includes(text)
   const seen = [...units.firsts].filter(([text]) => unitOf(text) !== null || isStated(text) || hasCapitalKilo(text))

@@ -5,7 +5,6 @@
 
 import type { FieldType } from '../../../../engine/index.js'
 import { type DecimalSign, type OddCell, TableFault } from '../cell.js'
-import { mayBeMark } from '../values/missing-marks.js'
 import { isNumeric } from './asked-numbers.js'
 import { ColumnProfile } from './column-profile.js'
 import { decideScale, type Scale } from './decide-scale.js'
@@ -97,7 +96,7 @@ export class FieldSurvey {
     const isFitting = (one: FieldType): boolean => canHold(one, own) && !(one === 'unsigned' && profile.least < 0)
     const type = known.length === 0 || known.includes(own) ? own : known.find(isFitting)
     if (type === undefined) throw conflictOf(question, profile, { sign, own, known: known[0] })
-    if (!this.#isStrict && isNumeric(type) && mayBeMark(profile.least)) throw markFault(question, profile.least, type)
+    if (!this.#isStrict && isNumeric(type) && profile.mayLeastBeMark) throw markFault(question, profile.least, type)
     if (!this.#isStrict && number === 'string' && known.length === 0) refuseWords(question, profile, sign)
     return {
       type,
@@ -226,6 +225,7 @@ function conflictOf(question: FieldQuestion, profile: ColumnProfile, { sign, own
   ]
   // To leave out texts among numbers is what most want, to leave out numbers is not.
   if (own !== 'string') ways.reverse()
+  if (own === 'float') ways.pop()
   const advice = ways.map(({ flag, effect }) => `${flag} ${effect}`).join(', ')
   return new TableFault(`${field} is ${nameOf(known)} in the target, but ${what}${example}; ${advice}`, {
     answers: ways.map(({ flag }) => flag),

@@ -17,7 +17,7 @@ import type { Cell, RefuseLine } from '../cell.js'
 import { type DecidedField, type LostCells, readField } from '../make-points.js'
 import { NO_TIME, type RowBatch } from '../point-table.js'
 import { type TagPlace, tagValueOf } from '../row-layout.js'
-import { localToUtc } from '../values/local-clock.js'
+import type { LocalClock } from '../values/local-clock.js'
 import type { IsMark } from '../values/missing-marks.js'
 import { readTime, type TimeFormat } from '../values/read-time.js'
 import type { TimeCell } from '../values/time-cell.js'
@@ -33,6 +33,7 @@ export interface ParquetMapping {
   readonly format: TimeFormat
   /** Time zone of times without one; '' = UTC. */
   readonly zone: string
+  readonly clock: LocalClock
   readonly timeCell: TimeCell
   readonly tags: readonly TagPlace[]
   readonly fields: readonly DecidedField[]
@@ -48,7 +49,7 @@ export async function* readBatches(
   refuse: RefuseLine,
   lost: LostCells,
 ): AsyncGenerator<RowBatch> {
-  const { measurement, columns, times, format, zone, timeCell, fields, rank } = mapping
+  const { measurement, columns, times, format, zone, clock, timeCell, fields, rank } = mapping
   const tags = mapping.tags.map(({ index }) => columns[index])
   const numbering = new SeriesOfBatch(await readSeries(reader, mapping))
   const ns = times.length === 1 ? timeSql(times[0], format, zone) : null
@@ -61,8 +62,6 @@ export async function* readBatches(
   ]
   const collector = await openColumnCollector(['integer', ...picks.map(([, type]) => type)], mapping.rowsPerBlock)
   const places = [...times.keys()]
-  let seriesOfRow = (): string => ''
-  const toUtc = localToUtc(zone, () => seriesOfRow(), lost.unsureHours)
   let firstLine = 1
   const take = (): RowBatch => {
     const { rowCount, columns: collected } = collector.take()
@@ -84,10 +83,11 @@ export async function* readBatches(
           places.map((at) => cellAt(texts[at], row)),
           places,
         )
-        seriesOfRow = () => String(index.values[row])
-        const read = ns === null ? readTime(cell, format, toUtc) : null
+        clock.refusal = null
+        clock.seriesOfRow = () => String(index.values[row])
+        const read = ns === null ? readTime(cell, format, clock.toUtc) : null
         if (read === null) {
-          refuse(firstLine + row, rowText(batch, row, times[0].name, cell), NO_TIME)
+          refuse(firstLine + row, rowText(batch, row, times[0].name, cell), clock.refusal ?? NO_TIME)
           continue
         }
         batch.timestamps[row] = read

@@ -13,7 +13,8 @@ import type { ColumnFate, PointTable, RowBatch } from '../point-table.js'
 import type { RowLayout } from '../row-layout.js'
 import { TableColumns, type TableColumnsOptions } from '../table-columns.js'
 import { TimeProfile, type TimeWishes, UTC_ASSUMED } from '../values/decide-time.js'
-import type { IsMark } from '../values/missing-marks.js'
+import { LocalClock } from '../values/local-clock.js'
+import { type IsMark, MARK_MAX } from '../values/missing-marks.js'
 import { isNoValue } from '../values/read-number.js'
 import type { TimeFormat } from '../values/read-time.js'
 import { timeCellOf } from '../values/time-cell.js'
@@ -57,6 +58,7 @@ export class ParquetTable implements PointTable {
   measurements: readonly string[]
   rowCount = 0
   isLocal = false
+  hasNamedZone = false
   readonly remarks: string[] = []
   readonly absent: readonly string[] = []
 
@@ -88,6 +90,7 @@ export class ParquetTable implements PointTable {
     const roles = new TableColumns(this.#options)
     this.#layout = roles.layoutOf({ heading, rows: await this.#rows(texts, 'LIMIT 100'), lines: [] })
     this.#zone = roles.zone
+    this.hasNamedZone = roles.hasNamedZone
     roles.check(this.rowCount > 0)
     this.remarks.push(...roles.remarks)
     const columns: ParquetColumn[] = []
@@ -104,6 +107,7 @@ export class ParquetTable implements PointTable {
         String,
       )
     await this.#surveyTimes(roles.otherTimes, signal)
+    if (this.isLocal) roles.refuseMentionedZone()
     await this.#surveyFields(fields)
     await this.#surveyAsked(fields, signal)
   }
@@ -179,11 +183,16 @@ export class ParquetTable implements PointTable {
         }
       }
       if (isWhole) profile.isWrittenAsFloat = true
+      const value = valueSql(this.#columns[index], type)
+      const lows =
+        isNumeric(type) && Number(least) <= MARK_MAX
+          ? await this.#rows([value, 'count(*) > 1'], `WHERE ${value} < 0 GROUP BY 1 ORDER BY 1 LIMIT ${MARKS_MAX}`)
+          : [[type === 'string' ? 0 : least]]
       // A placeholder such as -999 can hide the real minimum.
-      profile.addType(
-        isWhole ? 'integer' : type,
-        type === 'string' ? 0 : isMark?.(least) ? Math.sign(Number(least)) : Number(least),
-      )
+      const numbers = lows
+        .flatMap(([low, isRepeated]) => (isRepeated ? [low, low] : [low]))
+        .map((low) => (isMark?.(low) ? Math.sign(Number(low)) : Number(low)))
+      profile.addType(isWhole ? 'integer' : type, numbers)
     }
   }
 
@@ -223,6 +232,7 @@ export class ParquetTable implements PointTable {
       times: this.#layout.times.map((index) => columns[index]),
       format: this.#format,
       zone: this.#zone,
+      clock: new LocalClock(this.#zone, time.repeatedHour),
       timeCell: timeCellOf(time),
       tags: isShared
         ? [{ index: this.#measurementIndex, key: '', isStated: true }, ...this.#layout.tags]
@@ -246,6 +256,7 @@ export class ParquetTable implements PointTable {
       if (isShared) yield* splitMeasurements(batch)
       else if (batch.rowCount > 0) yield batch
     }
+    mapping.clock.check(this.path)
   }
 
   get warnings(): readonly string[] {

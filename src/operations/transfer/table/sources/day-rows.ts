@@ -63,14 +63,14 @@ export function spreadDayRows(source: TableSource, isNamed: (name: string) => bo
 
 /** null when the rows are no days, or flags say what the columns are. */
 function spreaderOf({ heading, rows: first }: RowBlock, isNamed: (name: string) => boolean) {
-  const { names, isTyped, zone } = heading
+  const { names, isTyped, zone, title } = heading
   const parts = partsOf(names)
   if (parts.length === 0 || parts.some(({ index }) => isNamed(names[index]))) return null
   const others = [...names.keys()].filter((at) => !parts.some(({ index }) => index === at))
   const day = others.find((at) => first.some((row) => isDay(row[at])))
   if (day === undefined || heading.roles.some((role) => role !== null)) return null
   const own = [...others.map((at) => names[at]), 'value']
-  const spread = { names: own, roles: own.map(() => null), isTyped, zone }
+  const spread = { names: own, roles: own.map(() => null), isTyped, zone, title }
   const cellOf = (row: readonly Cell[], at: number, part: DayPart): Cell => {
     if (at === day) return `${String(row[at] ?? '').replace(/[T ]00:00(?::00(?:\.0+)?)?$/, '')} ${part.clock}`
     // A number such as the total of the day counts once.

@@ -72,7 +72,17 @@ export function headingAt(
   const joined = levels
     .map((some) => ({ isAbove: some[0] !== own, texts: joinLevels(some, own, timeAt) }))
     .find(({ texts }) => texts.every((text, at) => text === '' || texts.indexOf(text) === at))
-  const texts = joined?.texts ?? own
+  const places = Map.groupBy(own.keys(), (at) => own[at])
+  // A repeated column of words, such as `Unit`, describes the column to its left.
+  const isOnce = (name = ''): boolean => name !== '' && places.get(name)?.length === 1
+  const describesLeft = (name: string): boolean =>
+    name !== '' &&
+    !isOnce(name) &&
+    !isNamed(`${name}_1`) &&
+    places
+      .get(name)!
+      .every((at) => isOnce(own[at - 1]) && at - 1 !== timeAt && isValue(data[at - 1]) && !isValue(data[at]))
+  const texts = joined?.texts ?? own.map((name, at) => (describesLeft(name) ? `${own[at - 1]}_${name}` : name))
   const names = texts.map((text, at) => text || `column${at}`)
   return {
     start: joined?.isAbove ? index - 1 : index,

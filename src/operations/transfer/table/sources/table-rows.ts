@@ -3,6 +3,7 @@
  * belong to a new heading is held back until the next row of data shows what it is.
  */
 
+import { shorten } from '../../../../engine/client.js'
 import { AnnotatedTable, type AnnotationOptions } from '../annotations/annotated-table.js'
 import {
   type Annotation,
@@ -42,6 +43,7 @@ interface TableStart extends FoundHeading {
   readonly dated: readonly number[]
   /** The first cells of the rows above the heading. */
   readonly titles: readonly Cell[]
+  readonly title: string
 }
 
 /** `rows`: those in which the heading was found. */
@@ -55,7 +57,13 @@ export function tableStart(found: FoundHeading, rows: readonly (readonly Cell[])
       .slice(0, start)
       .map(([cell]) => cell)
       .filter(isWord),
+    title: titleOf(rows.slice(0, start)),
   }
+}
+
+function titleOf(rows: readonly (readonly Cell[])[]): string {
+  const cells = rows.filter((row) => !isRule(row)).flat()
+  return cells.join(' ').replace(/\s+/g, ' ').trim()
 }
 
 export interface FileRow {
@@ -64,6 +72,9 @@ export interface FileRow {
   /** The row ends with the file, without a line end. */
   readonly isOpen: boolean
 }
+
+/** A flag that names this column gets the title of each table in it. */
+const TITLE = 'title'
 
 /** More rows than the titles and the heading of a table have. */
 const HELD_ROWS_MAX = 200
@@ -84,6 +95,7 @@ export class TableRows {
   #mayUnitsFollow = false
   #zone: string | undefined
   #isFailure = false
+  #addedTitle: string | null = null
   #held: FileRow[] = []
   /** Rows without a time since the last row of data. Only more data below them makes them errors. */
   #notes: FileRow[] = []
@@ -164,17 +176,22 @@ export class TableRows {
     this.#mayUnitsFollow = timeAt !== -1
   }
 
-  #beginPlain({ names, unnamed, zone, units, roles, dated }: TableStart): void {
-    const { isTyped, isTimeName } = this.#rules
+  #beginPlain({ names: own, unnamed, zone, units, roles, dated, title }: TableStart): void {
+    const { isTyped, isTimeName, isNamed } = this.#rules
     this.#settleNotes(true)
-    if (names.join('\n') === this.#heading.names.join('\n') && (zone === undefined || zone === this.#heading.zone)) {
-      if (String(units) !== String(this.#heading.units)) this.#heading = { ...this.#heading, units }
+    const known = this.#heading
+    const isAdded = title !== '' && isNamed(TITLE) && !own.includes(TITLE)
+    const names = isAdded ? [...own, TITLE] : own
+    this.#addedTitle = isAdded ? title : null
+    if (names.join('\n') === known.names.join('\n') && (zone === undefined || zone === known.zone)) {
+      if (String(units) !== String(known.units) || title !== known.title) this.#heading = { ...known, units, title }
       return
     }
     const timeAt = dated.find((at) => isTimeName(names[at])) ?? dated[0] ?? names.findIndex(isTimeName)
-    this.#heading = { names, roles, isTyped, zone, units, isBareAnswer: isFluxAnswer(names) }
-    this.#table = { names, timeAt, isTimeName }
-    this.#namedCount = names.findLastIndex((name) => !unnamed.includes(name)) + 1 || names.length
+    const isBareAnswer = isFluxAnswer(names)
+    this.#heading = { names, roles: isAdded ? [...roles, null] : roles, isTyped, zone, units, title, isBareAnswer }
+    this.#table = { names: own, timeAt, isTimeName }
+    this.#namedCount = own.findLastIndex((name) => !unnamed.includes(name)) + 1 || own.length
   }
 
   /** Decides about the rows that were held back. `data`: the row below them; empty = none. */
@@ -192,8 +209,13 @@ export class TableRows {
     this.#mayUnitsFollow = false
   }
 
+  /** Whether the row may be a later title. A single cell is never a point. */
   #repeatsTitle(cells: readonly Cell[]): boolean {
-    return (this.#rules.first?.titles.includes(cells[0]) ?? false) && !isValue(cells[this.#table.timeAt])
+    const { first } = this.#rules
+    if (!first?.title) return false
+    const width = widthOf(cells)
+    if (width === 1) return true
+    return first.titles.includes(cells[0]) && (width < this.#namedCount || !isValue(cells[this.#table.timeAt]))
   }
 
   #isShorthand(cells: readonly Cell[]): boolean {
@@ -204,14 +226,16 @@ export class TableRows {
   #changeHeading(held: readonly FileRow[], index: number, data: readonly Cell[]): number {
     const rows = [...held.map(({ cells }) => cells), data]
     const found = headingAt(rows, index, this.#rules)
+    const above = this.#notes.map(({ cells }) => cells)
     for (const row of held.slice(0, found.start)) {
+      above.push(row.cells)
       const isTitle = this.#repeatsTitle(row.cells) || (widthOf(row.cells) === 1 && !row.cells.some(isValue))
       if (!isTitle) this.#addData(row)
     }
     const { cells, line } = held[index]
     if (this.#isShorthand(cells)) this.#annotations = this.#annotations.filter((one) => !isPositional(one))
     else if (this.#annotated === null) {
-      this.#beginPlain(tableStart(found, rows))
+      this.#beginPlain({ ...tableStart(found, rows), title: this.#laterTitle(titleOf(above), line) })
       return found.end
     } else if (repeats(cells, this.#table.names)) return index + 1
     else if (
@@ -224,6 +248,18 @@ export class TableRows {
     }
     this.#beginAnnotated(held[index])
     return index + 1
+  }
+
+  /** Another title may mean another device. A header without a title continues the table above it. */
+  #laterTitle(title: string, line: number): string {
+    const known = this.#heading.title ?? ''
+    if (title === '' || title === known) return known
+    if (!this.#hasData || this.#rules.isNamed(TITLE)) return title
+    const answers = [`--map ${TITLE}=tag:${TITLE}`, `--map ${TITLE}=skip`]
+    throw new TableFault(
+      `the header in line ${line} has another title, ${JSON.stringify(shorten(title, 60))}; ${answers[0]} gives each title its own series, and ${answers[1]} joins the tables`,
+      { answers },
+    )
   }
 
   #addOddRow(row: FileRow, data: readonly Cell[]): void {
@@ -275,6 +311,7 @@ export class TableRows {
       this.#reject(row, values)
       return
     }
+    if (this.#addedTitle !== null && this.#annotated === null) values.push(this.#addedTitle)
     const heading = this.#annotated?.heading ?? this.#heading
     if (this.#block?.heading !== heading) this.#endBlock()
     this.#block ??= { heading, rows: [], lines: [] }

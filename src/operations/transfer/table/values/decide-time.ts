@@ -4,7 +4,7 @@
  */
 
 import { quoteForShell } from '../../../../engine/client.js'
-import { type Cell, TableFault, type TimeUnit } from '../cell.js'
+import { type Cell, type RepeatedHour, TableFault, type TimeUnit } from '../cell.js'
 import { DateOrders } from './date-orders.js'
 import {
   compileTimePattern,
@@ -17,6 +17,7 @@ import {
   unknownDirective,
   type WrittenDate,
 } from './read-time.js'
+import { unitsInName } from './units.js'
 
 export interface TimeWishes {
   readonly unit: TimeUnit
@@ -24,6 +25,10 @@ export interface TimeWishes {
   readonly format: string
   /** Time zone of times that name none; '' = UTC. */
   readonly zone: string
+  /** Without it, the rows have to prove the hour. */
+  readonly repeatedHour?: RepeatedHour | undefined
+  /** The text that is put before each time, for a file that lacks the date or its year. */
+  readonly date?: string | undefined
   /** The present; times long after it are unlikely. */
   readonly nowMs: number
 }
@@ -176,8 +181,8 @@ export class TimeProfile {
       const { text, line } = this.#other
       const cell = `${JSON.stringify(text)} in line ${line}`
       if (/^\s*\d+:\d\d(?::\d\d)?(?:\.\d+)?\s*$/.test(text)) {
-        throw new TableFault(`${name}: ${cell} has no date; name the column with the dates with --timestamp-column`, {
-          answers: others.length > 0 ? others : ['--timestamp-column NAME'],
+        throw new TableFault(`${name}: ${cell} has no date; name its column with --timestamp-column, or add --date`, {
+          answers: others.length > 0 ? others : ['--date YYYY-MM-DD', '--timestamp-column NAME'],
         })
       }
       throw new TableFault(`${name}: what time is ${cell}? ${PATTERN_ADVICE}`, {
@@ -228,7 +233,7 @@ export class TimeProfile {
     )
     if (dates.length > 0) {
       throw new TableFault(
-        `${name}: is ${this.#extremeText} a date, or a count since 1970? Add ${dates.join(' or ')}, or name its unit with --timestamp-unit`,
+        `${name}: is ${this.#extremeText} a date, or a count since 1970? Add ${dates.join(' or ')}, or name its unit with --timestamp-unit. ${PARTS_ADVICE}`,
         { answers: [...others.filter((flag) => flag.includes(',')), ...dates, `--timestamp-unit ${unit ?? 's'}`] },
       )
     }
@@ -239,9 +244,12 @@ export class TimeProfile {
     if (this.isDateTime) return 'ns'
     const isSerial = this.#extreme > 18_000 && this.#extreme < 80_000
     const serial = isSerial ? 'Spreadsheets keep days since 1900 like this: --timestamp-format excel. ' : ''
-    const answers = isSerial ? ['--timestamp-format excel'] : TIMED_UNITS.map((one) => `--timestamp-unit ${one}`)
+    const named = TIMED_UNITS.filter((one) => unitsInName(name).includes(one))
+    const units = named.length > 0 ? named : TIMED_UNITS
+    const answers =
+      isSerial && named.length === 0 ? ['--timestamp-format excel'] : units.map((one) => `--timestamp-unit ${one}`)
     throw new TableFault(
-      `${name}: what is ${this.#extremeText}? ${serial}Name its unit with --timestamp-unit s, ms, us or ns if it counts from 1970, or else its pattern with --timestamp-format`,
+      `${name}: what is ${this.#extremeText}? ${serial}Name its unit with --timestamp-unit s, ms, us or ns if it counts from 1970, or else its pattern with --timestamp-format. ${PARTS_ADVICE}`,
       { answers: [...others, ...answers] },
     )
   }
@@ -260,6 +268,8 @@ export class TimeProfile {
   }
 }
 
+export const PARTS_ADVICE =
+  'A time in several columns needs flags such as --timestamp-column year,day,clock --timestamp-format "%Y %j %H%M", and --date adds a year or a date that the rows lack'
 const PATTERN_FLAG = '--timestamp-format PATTERN'
 const PATTERN_ADVICE = 'Add --timestamp-format "%d.%m.%Y %H:%M", with the codes of strptime'
 

@@ -1,8 +1,15 @@
-/** Converts local times of a zone to UTC. When clocks are set back, they show an hour twice. */
+/**
+ * Converts local times of a zone to UTC. When clocks are set back, they show an hour twice. The rows of a series prove
+ * which of the two they mean only if their clock always advances, except for one step back:
+ *
+ *   by more than half an hour                       02:45 → 02:00
+ *   or by so much that their step stays the same    01:00 → 02:00 → 02:00
+ */
 
-import { DAY_NS, HOUR_NS, zoneOffsetOf } from '../../../../engine/index.js'
+import { DAY_NS, zoneOffsetOf } from '../../../../engine/index.js'
+import { REPEATED_HOURS, type RepeatedHour, TableFault } from '../cell.js'
 import { fixedOffsetNs } from './parse-zone.js'
-import { type LocalToUtc, UTC } from './read-time.js'
+import type { LocalToUtc } from './read-time.js'
 
 /** The offset of the zone at each moment. A zone may also be a fixed offset. */
 export function offsetsOf(zone: string): (ns: bigint) => bigint {
@@ -10,82 +17,107 @@ export function offsetsOf(zone: string): (ns: bigint) => bigint {
   return fixedNs === null ? zoneOffsetOf(zone) : () => fixedNs
 }
 
-/** The two moments at which clocks show a time; equal on nearly all days. null for a time that the zone skips. */
-type Moments = (localNs: bigint) => readonly [first: bigint, second: bigint] | null
-
-function momentsIn(zone: string): Moments {
-  const offsetAt = offsetsOf(zone)
-  return (localNs) => {
-    // Clocks change months apart, so a day before and after has both offsets.
-    const before = localNs - offsetAt(localNs - DAY_NS)
-    const after = localNs - offsetAt(localNs + DAY_NS)
-    if (before === after) return [before, before]
-    const isBefore = before + offsetAt(before) === localNs
-    const isAfter = after + offsetAt(after) === localNs
-    return isBefore ? [before, isAfter ? after : before] : isAfter ? [after, after] : null
-  }
+/** The moments at which clocks show a time: usually one, but none or two. `isNear`: clocks change within a day. */
+function momentsAt(localNs: bigint, offsetAt: (ns: bigint) => bigint): { moments: bigint[]; isNear: boolean } {
+  // Clocks change months apart, so a day before and after has both offsets.
+  const before = localNs - offsetAt(localNs - DAY_NS)
+  const after = localNs - offsetAt(localNs + DAY_NS)
+  if (before === after) return { moments: [before], isNear: false }
+  return { moments: [before, after].filter((ns) => ns + offsetAt(ns) === localNs), isNear: true }
 }
 
-/** Only hourly rows have a longer step across the change of clocks, and they are two. */
-const GAP_NS_MAX = (3n * HOUR_NS) / 4n
-
-/** The rows of one series in an hour that clocks show twice. */
-export interface SeenHour {
+/** The consecutive rows of one series in the repeated hour. */
+interface Pass {
   readonly firstNs: bigint
-  previousNs: bigint
-  count: number
-  /** The time between the last row of the first hour and the first row of the second. Null before that. */
-  gapNs: bigint | null
+  readonly isNewestFirst: boolean
+  /** How often the clock has not advanced, and how often it has gone back. */
+  haltCount: number
+  backCount: number
+  isProven: boolean
 }
 
-/**
- * In the hour that occurs twice, the order of a series' rows tells which of the two is meant: where the clock goes back,
- * the second hour begins. A row that repeats the first time of the hour also begins it, as with one row an hour; a later
- * row with the time of the row before is the same point twice. The function remembers these rows, so each reading of a
- * file needs its own. `unsure` collects the hours whose rows may be of either: the clock has not gone back, or has done so
- * twice, or by so little that rows may have been swapped or repeated.
- */
-export function localToUtc(zone: string, seriesOfRow: () => string, unsure: Set<SeenHour>): LocalToUtc {
-  if (zone === '' || zone === 'UTC') return UTC
-  const momentsOf = momentsIn(zone)
-  const hours = new Map<string, SeenHour>()
-  let last: { readonly localNs: bigint; readonly isTwice: boolean } | null = null
-  /** null until two rows have different times, not both in such an hour. */
-  let isNewestFirst: boolean | null = null
-  return (localNs) => {
-    const moments = momentsOf(localNs)
-    if (moments === null) return null
-    const isTwice = moments[0] !== moments[1]
-    if (isNewestFirst === null) {
-      if (last !== null && localNs !== last.localNs && !(isTwice && last.isTwice))
-        isNewestFirst = localNs < last.localNs
-      last = { localNs, isTwice }
+interface LastRow {
+  readonly localNs: bigint
+  readonly stepNs: bigint | null
+  readonly pass: Pass | null
+}
+
+/** It remembers rows, so each reading of a file needs its own. */
+export class LocalClock {
+  readonly #zone: string
+  readonly #offsetAt: (ns: bigint) => bigint
+  readonly #choice: RepeatedHour | undefined
+  readonly #lastRows = new Map<string, LastRow>()
+  readonly #passes: Pass[] = []
+  /** Names the series of the row that `toUtc` gets next. */
+  seriesOfRow: () => string = () => ''
+  /** Why `toUtc` has returned null. The caller resets it. */
+  refusal: string | null = null
+
+  constructor(zone: string, choice: RepeatedHour | undefined) {
+    this.#zone = zone
+    this.#offsetAt = offsetsOf(zone || 'UTC')
+    this.#choice = choice
+  }
+
+  readonly toUtc: LocalToUtc = (localNs) => {
+    if (this.#zone === '' || this.#zone === 'UTC') return localNs
+    const { moments, isNear } = momentsAt(localNs, this.#offsetAt)
+    if (!isNear) return moments[0]
+    if (moments.length === 0) return this.#refuse('skip this time when they go forward')
+    const pass = this.#follow(localNs, moments)
+    if (pass === null || this.#choice === 'first') return moments[0]
+    if (this.#choice === 'second') return moments[1]
+    if (this.#choice === 'skip') return this.#refuse('show this time twice')
+    if (pass.backCount > 1) return this.#refuse('go back once, but the rows go back a second time')
+    return moments[pass.isNewestFirst ? 1 - pass.backCount : pass.backCount]
+  }
+
+  /** Call it after the last row. Throws `TableFault` when the rows leave a doubt, and the user has not chosen. */
+  check(path: string): void {
+    const doubt = this.#passes.find(({ isProven }) => !isProven)
+    if (doubt === undefined || this.#choice !== undefined) return
+    const clock = new Date(Number(doubt.firstNs / 1_000_000n)).toISOString().slice(0, 16).replace('T', ' ')
+    throw new TableFault(
+      `${path}: the clocks of ${this.#zone} show ${clock} twice, and the rows do not prove which hour they mean. If they are of several sensors, add --tags. Otherwise, --repeated-hour skips these rows, takes the first or the second hour, or trusts their order`,
+      { answers: REPEATED_HOURS.map((choice) => `--repeated-hour ${choice}`) },
+    )
+  }
+
+  /** Notes the row. Returns null if its time occurs only once. */
+  #follow(localNs: bigint, [first, second]: readonly bigint[]): Pass | null {
+    const series = this.seriesOfRow()
+    const last = this.#lastRows.get(series)
+    const stepNs = last === undefined ? null : distance(last.localNs, localNs)
+    let pass = last?.pass && distance(last.pass.firstNs, localNs) < DAY_NS ? last.pass : null
+    if (last !== undefined && pass !== null) {
+      const forwardNs = pass.isNewestFirst ? last.localNs - localNs : localNs - last.localNs
+      const shiftNs = (second ?? first) - first
+      const isSteady = shiftNs > 0n && shiftNs + forwardNs === last.stepNs
+      if (forwardNs <= 0n)
+        pass.isProven = ++pass.haltCount === 1 && (isSteady || -2n * forwardNs > shiftNs) && shiftNs > 0n
+      if (forwardNs < 0n || (forwardNs === 0n && isSteady)) pass.backCount++
+      // Hourly rows are two in that hour, never three.
+      else if (shiftNs > 0n && last.stepNs === 0n) pass.isProven = false
     }
-    if (!isTwice) return moments[0]
-    const [near, far] = isNewestFirst ? [moments[1], moments[0]] : moments
-    const series = seriesOfRow()
-    const seen = hours.get(series)
-    if (seen === undefined || distance(seen.firstNs, localNs) > HOUR_NS) {
-      const hour = { firstNs: localNs, previousNs: near, count: 1, gapNs: null }
-      hours.set(series, hour)
-      unsure.add(hour)
-      return near
+    if (second === undefined) pass = null
+    else if (pass === null) {
+      pass = {
+        firstNs: localNs,
+        isNewestFirst: localNs < (last?.localNs ?? localNs),
+        haltCount: 0,
+        backCount: 0,
+        isProven: false,
+      }
+      this.#passes.push(pass)
     }
-    const isBack = isNewestFirst ? near > seen.previousNs : near < seen.previousNs
-    const isRepeated = seen.count === 1 && near === seen.previousNs
-    const timeNs = isBack || isRepeated ? far : near
-    // The clock goes back a second time, so the order says nothing about this row.
-    if (isNewestFirst ? timeNs > seen.previousNs : timeNs < seen.previousNs) {
-      unsure.add(seen)
-      return null
-    }
-    if (timeNs === far && seen.gapNs === null) {
-      seen.gapNs = distance(seen.previousNs, far)
-      unsure.delete(seen)
-    }
-    if (++seen.count > 2 && (seen.gapNs ?? 0n) > GAP_NS_MAX) unsure.add(seen)
-    seen.previousNs = timeNs
-    return timeNs
+    this.#lastRows.set(series, { localNs, stepNs, pass })
+    return pass
+  }
+
+  #refuse(what: string): null {
+    this.refusal = `the clocks of ${this.#zone} ${what}`
+    return null
   }
 }
 
@@ -95,17 +127,6 @@ function distance(a: bigint, b: bigint): bigint {
 
 /** Tells whether the clocks of the zone show this local time twice. */
 export function repeatedClocksOf(zone: string): (localNs: bigint) => boolean {
-  const momentsOf = momentsIn(zone)
-  return (localNs) => {
-    const moments = momentsOf(localNs)
-    return moments !== null && moments[0] !== moments[1]
-  }
-}
-
-/** Tells whether a moment is in an hour that the clocks of the zone show twice. */
-export function repeatedHoursOf(zone: string): (ns: bigint) => boolean {
-  if (zone === '' || zone === 'UTC') return () => false
   const offsetAt = offsetsOf(zone)
-  const isTwice = repeatedClocksOf(zone)
-  return (ns) => isTwice(ns + offsetAt(ns))
+  return (localNs) => momentsAt(localNs, offsetAt).moments.length === 2
 }

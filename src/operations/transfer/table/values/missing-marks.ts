@@ -26,7 +26,13 @@ function nearFloat(value: number): number {
   return Number.isInteger(value) ? value : Math.fround(value)
 }
 
-/** Whether the least number of a field looks like a mark. */
-export function mayBeMark(least: number): boolean {
-  return /^-9{3,}(?:\.9+)?$/.test(String(least))
+export const MARK_MAX = -99
+
+/**
+ * Whether the least number of a field may be a mark: it is three times as far below zero as the `next` one, and does not
+ * look measured. Longitudes and signal levels lie between -100 and -200, and a mark has at most 15 digits.
+ */
+export function mayBeMark(least: number, next: number, isRepeated: boolean): boolean {
+  const isLow = [MARK_MAX, -99.9, -99.99].includes(least) || (least <= -200 && least > -1e15)
+  return isLow && least < 3 * next && (isRepeated || new Set(String(least).match(/\d/g)).size <= 2)
 }

@@ -33,6 +33,14 @@ export function zoneInName(name: string): string | undefined {
   return text === undefined ? undefined : (parseZone(text) ?? undefined)
 }
 
+const ZONE_WORD = /(?<!\p{L})(?:(?:[ABCEHIJKLMNP]|A[CEKW]|NZ|SA)[SD]T|[CE]ES?T|MES?Z|UTC|GMT)(?!\p{L})/u
+const ZONE_PHRASE = /(?:time[ _-]?|zeit)zone|\b(?:Africa|America|Asia|Australia|Europe|Pacific)\/\w+/i
+
+/** The words in which a title or a name speaks of a zone, such as `MST`. */
+export function zoneMentionIn(text: string): string | undefined {
+  return (ZONE_WORD.exec(text) ?? ZONE_PHRASE.exec(text))?.[0]
+}
+
 /** A performance log of Windows names the minutes by which UTC was ahead when the log began. */
 export function zoneOfPerformanceLog(name: string): string | undefined {
   const [, bias] = /^\(PDH-[CT]SV [\d.]+\).*\((-?\d{1,3})\)$/.exec(name) ?? []

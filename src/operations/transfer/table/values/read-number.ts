@@ -33,9 +33,9 @@ export const KIND_COUNT = 1024
 const INTEGER = KIND.pointInteger | KIND.commaInteger
 const FLOAT = KIND.pointFloat | KIND.commaFloat
 
-/** Includes error values of spreadsheets in any language: #N/A, #NV, #DIV/0!, #WERT!, and those of Microsoft's C library: 1.#QNAN. */
+/** Includes error values of spreadsheets in any language: #N/A, #NV, #DIV/0!, #WERT!, error codes such as #-1, and those of Microsoft's C library: 1.#QNAN. */
 const NO_VALUE =
-  /^(?:n\/?a\.?|n\.a\.|nan|null|none|nil|undefined|missing|[-–—]+(?:[.,][-–—]+)?|\.|\?|\\n|[-+]?inf(?:inity)?|[-+]?∞|-?1[.,]#(?:qnan|ind|inf)0*|#[\p{Lu}/0]+[!?]?)$/iu
+  /^(?:n\/?a\.?|n\.a\.|nan|null|none|nil|undefined|missing|[-–—]+(?:[.,][-–—]+)?|\.|\?|\\n|[-+]?inf(?:inity)?|[-+]?∞|-?1[.,]#(?:qnan|ind|inf)0*|#[\p{Lu}/0]+[!?]?|#-\d+)$/iu
 
 export function kindOf(cell: Cell): number {
   switch (typeof cell) {

@@ -1,14 +1,19 @@
 /** Makes one cell of the columns that hold a row's time, for `readTime`. */
 
 import type { Cell } from '../cell.js'
+import type { TimeWishes } from './decide-time.js'
 import { fixedOffsetNs } from './parse-zone.js'
 import { compileTimePattern, parseTime, startOfPeriod, UTC } from './read-time.js'
 
 /** `times`: the indexes of the columns. null when the row has no time. */
 export type TimeCell = (row: readonly Cell[], times: readonly number[]) => Cell
 
-/** `format` and `zone`: as the user gave them; '' = none. */
-export function timeCellOf({ format, zone }: { readonly format: string; readonly zone: string }): TimeCell {
+export function timeCellOf({ date, ...wishes }: TimeWishes): TimeCell {
+  const own = ownCellOf(wishes)
+  return date === undefined ? own : (row, times) => `${date} ${String(own(row, times) ?? '?').trim()}`
+}
+
+function ownCellOf({ format, zone }: TimeWishes): TimeCell {
   const pattern = compileTimePattern(format)
   const join: TimeCell = (row, times) => {
     if (times.length < 2) return times.length === 0 ? null : row[times[0]]
