@@ -117,6 +117,7 @@ export function toClickHouseOptions(values: ConfigValues): ClickHouseOptions {
     post: postToClickHouse,
     insertIntervalMs: values['clickhouse.insert-interval'],
     writeConsistency: values['cluster.write-consistency'],
+    writeConsistencyMax: values['cluster.write-consistency-max'],
     ifOwned: values['cluster.join'].length > 0 ? 'join' : 'refuse',
   }
 }

@@ -24,6 +24,7 @@ export class TestDatabase {
       post: postToClickHouse,
       insertIntervalMs: 0,
       writeConsistency: 'quorum',
+      writeConsistencyMax: 'all',
       ifOwned: 'refuse',
     }
   }

@@ -6,7 +6,7 @@ import path from 'node:path'
 import pLimit, { type LimitFunction } from 'p-limit'
 import { onTestFinished } from 'vitest'
 import { PROTOCOL_VERSION } from '../../src/cluster/transport/requests.js'
-import type { Agreement, HttpPost, MetaCommand } from '../../src/engine/index.js'
+import type { Agreement, ClickHouseOptions, HttpPost, MetaCommand } from '../../src/engine/index.js'
 import { openAt, type TestEngine } from '../engine/open-test-engine.js'
 import { TestDatabase } from './test-database.js'
 
@@ -20,11 +20,13 @@ export class TestNodes {
   readonly #applying = new Map<number, LimitFunction>()
   /** These nodes learn of changes only when they ask. */
   readonly late = new Set<number>()
+  #more: Partial<ClickHouseOptions> = {}
   hook: Hook = () => undefined
 
   /** They have the database `db`. */
-  static async open(count: number): Promise<TestNodes> {
+  static async open(count: number, more: Partial<ClickHouseOptions> = {}): Promise<TestNodes> {
     const nodes = new TestNodes()
+    nodes.#more = more
     onTestFinished(async () => {
       nodes.hook = () => undefined
       for (const engine of nodes.#engines) await engine.remove()
@@ -80,7 +82,10 @@ export class TestNodes {
       await this.hook(node, sql, 'after')
       return response
     }
-    const options = { ...this.database.engineOptions({ post, ifOwned: 'join' }), agreement: this.#agreement(node) }
+    const options = {
+      ...this.database.engineOptions({ post, ifOwned: 'join', ...this.#more }),
+      agreement: this.#agreement(node),
+    }
     return openAt(dataDir, options)
   }
 

@@ -1,9 +1,10 @@
 /**
  * Joins waiting writes into one INSERT for each shard, because each INSERT makes a part that ClickHouse must merge. A write has
- * ended when ClickHouse has its names and its values.
+ * ended when ClickHouse has its names and its values. Only writes with the same quorum are joined, because they succeed or fail together.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { AskedConsistency } from '../domain/consistency.js'
 import { HyperbyteError } from '../domain/errors.js'
 import { epochOf } from '../metadata/clickhouse-changes.js'
 import type { ClickHouseOptions } from '../ports/clickhouse-options.js'
@@ -12,8 +13,8 @@ import type { CheckedRows } from '../state/row-store.js'
 import { countValues, encodeValues, VALUE_BYTES } from './encode-values.js'
 import type { NameListing } from './name-listing.js'
 import type { Placement } from './placement.js'
-import { type Quorum, quorumOf } from './replicas.js'
-import { ClickHouseError, type Settings } from './server.js'
+import { lackOfQuorum, type Quorum, quorumOf } from './replicas.js'
+import { ClickHouseError, type Server, type Settings } from './server.js'
 import type { Servers } from './servers.js'
 
 /** An insert of so many values does not wait for the interval. While ClickHouse is busy anyway, larger ones save it merges. */
@@ -27,9 +28,12 @@ const WAIT_MS_MAX = 4000
 const RETRY_MS = 200
 const INSERT_MS_MAX = 120_000
 const NOT_ENOUGH_SPACE = 243
+/** ClickHouse checks this before it writes. */
+const TOO_FEW_LIVE_REPLICAS = 285
 
 interface Waiting {
   readonly rows: CheckedRows
+  readonly quorum: Quorum
   readonly valueCount: number
   readonly sinceMs: number
   readonly resolve: () => void
@@ -50,7 +54,7 @@ export class Inserts {
   readonly #servers: Servers
   readonly #listing: NameListing
   readonly #placement: Placement
-  readonly #waiting: Waiting[] = []
+  #waiting: Waiting[] = []
   readonly #running = new Set<Promise<void>>()
   /** Of inserts that have ended. New memory costs a page fault for every 84 values. */
   readonly #spareMemory: ArrayBuffer[] = []
@@ -73,8 +77,10 @@ export class Inserts {
   /** Throws `unavailable` when nothing is stored, and `write-timeout` when the values may be stored in part, or later. */
   put(rows: CheckedRows): Promise<void> {
     return new Promise((resolve, reject) => {
+      const quorum = this.#quorumOf(rows.order.consistency)
+      this.#servers.checkQuorum(quorum)
       const valueCount = countValues(rows.batch)
-      this.#waiting.push({ rows, valueCount, sinceMs: this.#state.options.monotonicMs(), resolve, reject })
+      this.#waiting.push({ rows, quorum, valueCount, sinceMs: this.#state.options.monotonicMs(), resolve, reject })
       this.#waitingValueCount += valueCount
       this.#startDue()
     })
@@ -108,14 +114,17 @@ export class Inserts {
     )
   }
 
-  /** Takes at least one write. */
+  /** Takes the oldest write, and further ones with its quorum. */
   #take(valueCountMax: number): Waiting[] {
+    const alike = this.#waiting.filter(({ quorum }) => quorum === this.#waiting[0].quorum)
     let count = 0
     let valueCount = 0
-    do valueCount += this.#waiting[count++].valueCount
-    while (count < this.#waiting.length && valueCount + this.#waiting[count].valueCount <= valueCountMax)
+    do valueCount += alike[count++].valueCount
+    while (count < alike.length && valueCount + alike[count].valueCount <= valueCountMax)
+    const taken = new Set(alike.slice(0, count))
+    this.#waiting = this.#waiting.filter((each) => !taken.has(each))
     this.#waitingValueCount -= valueCount
-    return this.#waiting.splice(0, count)
+    return [...taken]
   }
 
   #start(taken: readonly Waiting[]): void {
@@ -123,6 +132,7 @@ export class Inserts {
     const running: Promise<void> = this.#store(
       taken.map(({ rows }) => rows),
       valueCount,
+      taken[0].quorum,
     )
       .then(
         () => {
@@ -140,15 +150,15 @@ export class Inserts {
     this.#running.add(running)
   }
 
-  async #store(writes: readonly CheckedRows[], valueCount: number): Promise<void> {
+  async #store(writes: readonly CheckedRows[], valueCount: number, quorum: Quorum): Promise<void> {
     const { agreement, monotonicMs } = this.#state.options
     const startedMs = monotonicMs()
-    const epoch = await this.#list(writes)
-    await this.#insertAll(await this.#placement.place(writes).catch(throwExplained), this.#settingsOf(writes))
+    const epoch = await this.#list(writes, quorum)
+    await this.#insertAll(await this.#placement.place(writes).catch(throwExplained), quorum)
     try {
       // A delete that began before this moment may have seen no rows, and removed their names. A later one sees the rows.
       await agreement?.catchUp('metadata', 'a write')
-      if (epochOf(this.#state.meta.clickhouse!) !== epoch) await this.#list(writes)
+      if (epochOf(this.#state.meta.clickhouse!) !== epoch) await this.#list(writes, quorum)
     } catch (cause) {
       throw asUnconfirmed(cause)
     }
@@ -159,11 +169,11 @@ export class Inserts {
   }
 
   /** Waits for all shards also after a failure, so that no insert overtakes the client's next one. */
-  async #insertAll(byShard: readonly (readonly CheckedRows[])[], settings: Settings): Promise<void> {
+  async #insertAll(byShard: readonly (readonly CheckedRows[])[], quorum: Quorum): Promise<void> {
     const send = async (shard: number, writes: readonly CheckedRows[]): Promise<void> => {
       const valueCount = writes.reduce((sum, { batch }) => sum + countValues(batch), 0)
       const memory = this.#takeMemory(valueCount * VALUE_BYTES)
-      await this.#insert(shard, encodeValues(writes, valueCount, memory), settings)
+      await this.#insert(shard, encodeValues(writes, valueCount, memory), quorum)
       if (memory.byteLength <= KEPT_BYTES_MAX / byShard.length) this.#spareMemory.push(memory)
     }
     const results = await Promise.allSettled(
@@ -180,8 +190,8 @@ export class Inserts {
     return spare !== undefined && spare.byteLength >= byteCount ? spare : new ArrayBuffer(byteCount)
   }
 
-  async #list(writes: readonly CheckedRows[]): Promise<number> {
-    const epoch = await this.#listing.list(writes, this.#quorumOf(writes)).catch(throwExplained)
+  async #list(writes: readonly CheckedRows[], quorum: Quorum): Promise<number> {
+    const epoch = await this.#listing.list(writes, quorum).catch(throwExplained)
     for (const { runtime, policy, batch, order } of writes) {
       if (this.#state.policy(runtime.name, policy.name)?.id !== policy.id) continue
       for (const part of batch.measurements) this.#state.indexSeries(runtime, part, order.client ?? '')
@@ -189,45 +199,50 @@ export class Inserts {
     return epoch
   }
 
-  async #insert(shard: number, body: readonly Uint8Array[], settings: Settings): Promise<void> {
-    const { monotonicMs } = this.#state.options
-    const statement = {
-      sql: `INSERT INTO ${this.#servers.tables.localPoints} FORMAT Native`,
-      body,
-      settings,
-      timeoutMs: INSERT_MS_MAX,
+  async #insert(shard: number, body: readonly Uint8Array[], quorum: Quorum): Promise<void> {
+    const { monotonicMs, randomBytes } = this.#state.options
+    const sql = `INSERT INTO ${this.#servers.tables.localPoints} FORMAT Native`
+    // Each replica gets its own token. Otherwise it would confirm a repeated insert whose rows only the crashed replica has.
+    const tokens = new Map<Server, string>()
+    const send = (server: Server) => {
+      const token = tokens.getOrInsertComputed(server, () => Buffer.from(randomBytes(16)).toString('hex'))
+      return server.run({ sql, body, settings: this.#settingsOf(token, quorum), timeoutMs: INSERT_MS_MAX })
     }
     const endMs = monotonicMs() + WAIT_MS_MAX
     let doubt: ClickHouseError | null = null
     for (;;) {
       try {
-        await this.#servers.use(shard, (server) => server.run(statement))
+        this.#servers.checkQuorum(quorum)
+        await this.#servers.use(shard, send)
         return
       } catch (error) {
         if (isDiskFull(error)) throw asFullDisk(error)
-        if (error instanceof ClickHouseError && !error.isUnsent) doubt = error
-        if (doubt === null && this.#servers.fault !== null) throw error
+        const isRefused = !(error instanceof ClickHouseError) || error.number === TOO_FEW_LIVE_REPLICAS
+        if (!isRefused && !error.isUnsent) doubt = error
+        if (doubt === null && isRefused) throwExplained(error)
         if (monotonicMs() >= endMs) throw doubt === null ? error : asUnconfirmed(doubt)
       }
       if (doubt !== null) await sleep(RETRY_MS)
     }
   }
 
-  #quorumOf(writes: readonly CheckedRows[]): Quorum {
-    const asked = new Set(writes.map(({ order }) => order.consistency ?? this.#options.writeConsistency))
-    const strongest = (['all', 'quorum'] as const).find((each) => asked.has(each)) ?? 'one'
-    return quorumOf(strongest, this.#servers.replicaCount)
+  #quorumOf(asked: AskedConsistency | undefined): Quorum {
+    const { writeConsistency, writeConsistencyMax } = this.#options
+    const wanted = asked === undefined || asked === 'any' ? writeConsistency : asked
+    const allowed = (['one', 'quorum'] as const).find((each) => each === wanted || each === writeConsistencyMax)
+    const quorum = quorumOf(allowed ?? 'all', this.#servers.replicaCount)
+    return asked === 'any' && !this.#servers.hasQuorum(quorum) ? 0 : quorum
   }
 
-  #settingsOf(writes: readonly CheckedRows[]): Settings {
+  #settingsOf(token: string, quorum: Quorum): Settings {
     return {
       // Without a token ClickHouse drops a block that equals an earlier one: writing 1, 2, 1 would leave 2. With it, a retry undoes no later write.
-      insert_deduplication_token: Buffer.from(this.#state.options.randomBytes(16)).toString('hex'),
+      insert_deduplication_token: token,
       insert_deduplicate: 1,
       input_format_defaults_for_omitted_fields: 1,
       async_insert: 0,
       max_partitions_per_insert_block: 0,
-      ...(this.#servers.replicaCount > 1 && { insert_quorum: this.#quorumOf(writes) }),
+      ...(this.#servers.replicaCount > 1 && { insert_quorum: quorum }),
     }
   }
 }
@@ -240,6 +255,8 @@ function isDiskFull(error: unknown): error is ClickHouseError {
 }
 
 function throwExplained(error: unknown): never {
+  if (error instanceof ClickHouseError && error.number === TOO_FEW_LIVE_REPLICAS)
+    throw lackOfQuorum(error.message, error)
   throw isDiskFull(error) ? asFullDisk(error) : error
 }
 

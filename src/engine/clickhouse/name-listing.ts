@@ -13,6 +13,7 @@ import { type NameMirror, renewalsAfter } from './name-mirror.js'
 import { encodeListings, LISTING_COLUMNS, type Names } from './names.js'
 import type { Quorum } from './replicas.js'
 import { FIRST_SHARD } from './schema.js'
+import type { Server } from './server.js'
 import type { Servers } from './servers.js'
 import { plainInsert, type StoredMeta } from './stored-meta.js'
 
@@ -60,6 +61,8 @@ export class NameListing {
   /** In the order of their last use. */
   readonly #groups = new Map<string, ListedGroup>()
   #epoch = 0
+  /** The replica that has taken the listings. */
+  #server: Server | undefined
 
   constructor(state: Metadata, servers: Servers, meta: StoredMeta, mirror: NameMirror) {
     this.#state = state
@@ -70,6 +73,7 @@ export class NameListing {
 
   /** Resolves when the quorum of the rows has their names. Returns the epoch from which on they are safe from removal. */
   async list(writes: readonly CheckedRows[], quorum: Quorum): Promise<number> {
+    this.#followReplica()
     const epoch = this.#followRenewals()
     const found: Found = new Map()
     for (const rows of writes) this.#findNew(rows, quorum, found)
@@ -99,6 +103,13 @@ export class NameListing {
       if (byteCount > freeBytes) this.#groups.delete(key)
       else freeBytes -= byteCount
     }
+  }
+
+  /** A replica that takes over may lack the last listings, and would get rows without names. */
+  #followReplica(): void {
+    const server = this.#servers.stateOf(FIRST_SHARD)?.server ?? this.#server
+    if (server !== this.#server) this.#groups.clear()
+    this.#server = server
   }
 
   #followRenewals(): number {

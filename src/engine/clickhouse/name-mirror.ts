@@ -3,7 +3,8 @@
  * polls for the listings of other nodes, and reads again what a renewal or a drop has changed.
  *
  * A poll asks for the listings of the last minute that it has not seen. A listing takes at most 20 s, and so does a poll that counts.
- * The other 20 s are for the clocks and the lag of ClickHouse's replicas.
+ * The other 20 s are for the clocks and the lag of ClickHouse's replicas. A survivor (replicas.ts) gets some listings much later,
+ * so the first poll after it has caught up goes back to the time of the crash.
  */
 
 import pLimit from 'p-limit'
@@ -69,6 +70,8 @@ export class NameMirror {
   #lastPolicies: ReadonlyMap<bigint, Policy> = new Map()
   #epoch = 0
   #lookedMeta: MetaState | null = null
+  /** The `lookedAtMs` before the first poll of a survivor; null = the last poll was of a replica with all listings. */
+  #gapMs: number | null = null
   /** When the last complete look began. */
   lookedAtMs = Number.NEGATIVE_INFINITY
 
@@ -162,15 +165,22 @@ export class NameMirror {
     const nowMs = this.#state.options.monotonicMs()
     const oldestMs = this.lookedAtMs - POLL_OVERLAP_MS
     for (const [listing, seenMs] of this.#seen) if (seenMs < oldestMs - POLL_MS_MAX) this.#seen.delete(listing)
-    const condition = `${isIn('policy', policies)} AND ${isNewerThan(nowMs - oldestMs)} AND NOT ${isIn('listing', this.#seen.keys())}`
+    const isSurvivor = this.#servers.stateOf(FIRST_SHARD)?.isSurvivor
+    if (isSurvivor) this.#gapMs ??= this.lookedAtMs
+    const gapMs = isSurvivor ? null : this.#gapMs
+    const ageMs = nowMs - (gapMs ?? this.lookedAtMs) + POLL_OVERLAP_MS
+    const condition = `${isIn('policy', policies)} AND ${isNewerThan(ageMs)} AND NOT ${isIn('listing', this.#seen.keys())}`
+    // Older listings are no longer in `#seen`, and must not bring back names that were removed since.
+    const rest = `${gapMs === null ? '' : 'FINAL '}WHERE ${condition} AND version % 2 = 1`
     const listings = new Set<bigint>()
-    for await (const block of this.#read(`${NAME_COLUMNS}, listing`, `WHERE ${condition} AND version % 2 = 1`)) {
+    for await (const block of this.#read(`${NAME_COLUMNS}, listing`, rest)) {
       const names = decodeNames(block)
       this.#takeTypes(names)
       this.#takeSeries(names)
       for (const listing of block.columns[7].values as BigUint64Array) listings.add(listing)
     }
     this.#noteSeen(listings)
+    if (!isSurvivor) this.#gapMs = null
   }
 
   async #load(policies: readonly bigint[]): Promise<void> {

@@ -27,8 +27,11 @@ import type { Servers } from './servers.js'
 import { clampTime, isIn, isInRange } from './sql-text.js'
 import { plainInsert, type StoredMeta } from './stored-meta.js'
 
-/** A statement has about 4 MB at most: so many ids of series, and so many of fields. */
-const IDS_PER_LIST = 100_000
+/**
+ * A statement has so many ids of series, and so many of fields, at 22 bytes each. A replicated table stores the statement in the
+ * Keeper, whose limit is 1 MB: 440 KB leave room for the list of partitions.
+ */
+const IDS_PER_LIST = { unreplicated: 100_000, replicated: 10_000 }
 /** After a delete of more series, all names of its measurements are checked. */
 const RENEWED_IDS_MAX = 2000
 /** A node that was cut off may still insert rows of a dropped policy. */
@@ -73,7 +76,7 @@ export class Removals {
           this.#policiesOf(rows).map(({ id }) => id!),
           rows.range,
         )
-      else await deleteWhere(servers, this.#conditionOf(rows))
+      else await this.#deleteValues([{ ...rows, series: null }])
       await this.#renewNames(rows)
     })
   }
@@ -129,11 +132,7 @@ export class Removals {
     if (deletions.length === 0) return
     const [{ database, measurement, retentionPolicy }] = deletions
     const { seriesTable } = this.#parts.state.runtime(database)
-    const alike = Map.groupBy(deletions, (each) => this.#conditionOf({ ...each, measurement: '' }))
-    const conditions = [...alike].flatMap(([scope, some]) =>
-      Array.from(this.#joinDeletions(some), (condition) => `${scope} AND (${condition})`),
-    )
-    for (const condition of conditions) await deleteWhere(this.#parts.servers, condition)
+    await this.#deleteValues(deletions)
     const ids = deletions.flatMap(({ series }) =>
       series && series.length <= RENEWED_IDS_MAX ? Array.from(series, (ordinal) => seriesTable.idOf(ordinal)) : [null],
     )
@@ -150,22 +149,35 @@ export class Removals {
     )
   }
 
+  async #deleteValues(deletions: readonly RowDeletion[]): Promise<void> {
+    const alike = Map.groupBy(deletions, (each) => this.#conditionOf({ ...each, measurement: '' }))
+    const conditions = [...alike].flatMap(([scope, some]) =>
+      Array.from(this.#joinDeletions(some), (condition) => `${scope} AND (${condition})`),
+    )
+    for (const condition of conditions) await deleteWhere(this.#parts.servers, condition)
+  }
+
   /** Returns as few conditions as possible. The id of a field or series belongs to one measurement, so measurements can share the lists. */
   *#joinDeletions(deletions: readonly RowDeletion[]): Generator<string> {
-    const { seriesTable } = this.#parts.state.runtime(deletions[0].database)
+    const { state, servers } = this.#parts
+    const { seriesTable } = state.runtime(deletions[0].database)
+    const countMax = IDS_PER_LIST[servers.replicaCount > 0 ? 'replicated' : 'unreplicated']
     const [wholeFields, fields, series]: bigint[][] = [[], [], []]
     const take = (): string =>
       `${isIn('field', wholeFields.splice(0))} OR ${isIn('field', fields.splice(0))} AND ${isIn('series', series.splice(0))}`
     for (const deletion of deletions) {
-      if (wholeFields.length + fields.length >= IDS_PER_LIST) yield take()
-      const own = this.#fieldIdsOf(deletion)
-      pushAll(deletion.series === null ? wholeFields : fields, own)
-      for (const ordinal of deletion.series ?? []) {
-        if (series.length === IDS_PER_LIST) {
-          yield take()
-          pushAll(fields, own)
+      const unjoined = this.#fieldIdsOf(deletion)
+      while (unjoined.length > 0) {
+        const own = unjoined.splice(0, countMax)
+        if (wholeFields.length + fields.length + own.length > countMax) yield take()
+        pushAll(deletion.series === null ? wholeFields : fields, own)
+        for (const ordinal of deletion.series ?? []) {
+          if (series.length === countMax) {
+            yield take()
+            pushAll(fields, own)
+          }
+          series.push(seriesTable.idOf(ordinal))
         }
-        series.push(seriesTable.idOf(ordinal))
       }
     }
     yield take()

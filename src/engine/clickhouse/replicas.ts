@@ -1,6 +1,9 @@
 /**
  * What replicated tables need. A replica that responds may be read-only, because it has lost its Keeper, or behind, because it was away.
  * SYSTEM SYNC REPLICA shows both. It also needs no privilege for `system.replicas`.
+ *
+ * A replica that crashes may take an insert along that the others have not fetched yet. ClickHouse then calls them behind: until the
+ * Keeper gives up the insert's quorum, or without a quorum until the replica is back. Such a *survivor* goes on serving queries.
  */
 
 import type { Consistency } from '../domain/consistency.js'
@@ -16,21 +19,20 @@ const TIMEOUT_EXCEEDED = 159
 const TABLE_IS_READ_ONLY = 242
 const REPLICA_ALREADY_EXISTS = 253
 
+/**
+ * With these settings, a server reads its own shard itself, whatever its delay. ClickHouse's fallback to stale replicas would not do:
+ * it takes the smallest delay, and the crashed replica has that when it is back, although it lacks all later writes.
+ */
+export const READ_ON_SURVIVOR = { prefer_localhost_replica: 1, max_replica_delay_for_distributed_queries: 0 }
+
 /** Resolves when the replica has all inserts and drops of partitions that the others had at the call. */
 export async function syncReplica(server: Server, table: string, manner: Omit<Statement, 'sql'> = {}): Promise<void> {
-  await server.run({ sql: `SYSTEM SYNC REPLICA ${table} LIGHTWEIGHT`, ...manner })
+  await server.run({ sql: compileSync(table, []), ...manner })
 }
 
 /** Syncs all tables of a replica. Returns a text when it is still behind, otherwise null. Throws `unavailable` when it is read-only. */
-export async function findLag(
-  server: Server,
-  { shard }: Place,
-  { localPoints, names, meta }: TableNames,
-): Promise<string | null> {
-  const manner = { settings: { receive_timeout: SYNC_SECONDS_MAX }, ...PROBE }
-  const tables = shard === FIRST_SHARD ? [localPoints, names, meta] : [localPoints]
-  const results = await Promise.allSettled(tables.map((table) => syncReplica(server, table, manner)))
-  const errors = results.flatMap((result) => (result.status === 'rejected' ? (result.reason as ClickHouseError) : []))
+export async function findLag(server: Server, place: Place, tables: TableNames): Promise<string | null> {
+  const errors = await syncTables(server, place, tables, [])
   const cause = errors.find(({ number }) => number !== TIMEOUT_EXCEEDED)
   if (cause?.number === TABLE_IS_READ_ONLY) {
     const text = `ClickHouse at ${server.url} is read-only: check its connection to the Keeper, and system.replicas there`
@@ -39,6 +41,36 @@ export async function findLag(
   if (cause !== undefined) throw cause
   if (errors.length === 0) return null
   return `ClickHouse at ${server.url} lacks rows of another replica: start that replica, or look at system.replication_queue`
+}
+
+/** Whether a replica has all inserts that these replicas have taken. One that still copies its tables from another does not. */
+export async function hasInsertsOf(
+  server: Server,
+  place: Place,
+  tables: TableNames,
+  sources: readonly string[],
+): Promise<boolean> {
+  return (await syncTables(server, place, tables, sources)).length === 0
+}
+
+async function syncTables(
+  server: Server,
+  { shard }: Place,
+  { localPoints, names, meta }: TableNames,
+  sources: readonly string[],
+): Promise<ClickHouseError[]> {
+  const manner = { settings: { receive_timeout: SYNC_SECONDS_MAX }, ...PROBE }
+  const tables = shard === FIRST_SHARD ? [localPoints, names, meta] : [localPoints]
+  const results = await Promise.allSettled(
+    tables.map((table) => server.run({ sql: compileSync(table, sources), ...manner })),
+  )
+  return results.flatMap((result) => (result.status === 'rejected' ? (result.reason as ClickHouseError) : []))
+}
+
+/** Without `sources`, it waits for the inserts of all replicas. */
+function compileSync(table: string, sources: readonly string[]): string {
+  const from = sources.length === 0 ? '' : ` FROM ${sources.map(stringLiteral).join(', ')}`
+  return `SYSTEM SYNC REPLICA ${table} LIGHTWEIGHT${from}`
 }
 
 /** Says why a replica has not got its tables, and what to do. */
@@ -56,6 +88,15 @@ export type Quorum = number | 'auto'
 export function quorumOf(consistency: Consistency, replicaCount: number): Quorum {
   const quorums = { one: 0, quorum: 'auto', all: replicaCount } as const satisfies Record<Consistency, Quorum>
   return replicaCount > 1 ? quorums[consistency] : 0
+}
+
+export function replicasNeeded(quorum: Quorum, replicaCount: number): number {
+  return quorum === 'auto' ? Math.floor(replicaCount / 2) + 1 : quorum
+}
+
+export function lackOfQuorum(reason: string, cause?: unknown): HyperbyteError {
+  const advice = 'start the replica, or write with a lower consistency (cluster.write-consistency)'
+  return new HyperbyteError('unavailable', `too few replicas for this write: ${advice}: ${reason}`, { cause })
 }
 
 /** ClickHouse refuses a new replica whose granules differ from those of the others. Earlier versions made tables with its default. */

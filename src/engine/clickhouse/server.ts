@@ -95,10 +95,9 @@ export class Server {
     return this.#send({ ...statement, settings: { ...PINNED_SETTINGS, ...statement.settings, ...own } }, decodeBlocks)
   }
 
-  /** Ends running statements with this error. `work` leaves the probe. */
-  interrupt(text: string, which: 'work' | 'all'): void {
-    for (const [controller, { isProbe }] of this.#running)
-      if (which === 'all' || !isProbe) controller.abort(new Error(text))
+  /** Ends running statements with this error. */
+  interrupt(text: string, isMeant: (statement: Statement) => boolean): void {
+    for (const [controller, statement] of this.#running) if (isMeant(statement)) controller.abort(new Error(text))
   }
 
   async #text(statement: Statement): Promise<string> {

@@ -1,14 +1,24 @@
 /**
  * All servers of a ClickHouse. A probe finds out which of them respond, and which shard each has. ClickHouse is usable while each
  * shard has a server. Otherwise statements fail at once, and those that run are ended. A replica that is behind takes writes,
- * but nothing is read from it. A shard that is not added yet gets empty tables, because queries reach all shards of the cluster.
+ * but nothing is read from it, unless it is a survivor (replicas.ts). A shard that is not added yet gets empty tables, because
+ * queries reach all shards of the cluster.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
 import type { ClickHouseAccess } from '../ports/clickhouse-options.js'
 import type { Block } from './native-format.js'
 import { readFacts, type ServerFacts } from './read-facts.js'
-import { explainCreation, findLag, readGranuleRows } from './replicas.js'
+import {
+  explainCreation,
+  findLag,
+  hasInsertsOf,
+  lackOfQuorum,
+  type Quorum,
+  READ_ON_SURVIVOR,
+  readGranuleRows,
+  replicasNeeded,
+} from './replicas.js'
 import { createStatements, createView, FIRST_SHARD, type TableNames, tableNamesOf } from './schema.js'
 import { ClickHouseError, Server, type Statement } from './server.js'
 import { grownTo, type ShardLayout } from './shard-layout.js'
@@ -16,6 +26,8 @@ import { grownTo, type ShardLayout } from './shard-layout.js'
 const CLOSED = 'this server is stopping'
 /** ALL_CONNECTION_TRIES_FAILED and ALL_REPLICAS_ARE_STALE. ClickHouse also reports these for a shard without the table. */
 const SHARD_MISSING = [279, 369]
+/** No response, and ATTEMPT_TO_READ_AFTER_EOF and NETWORK_ERROR between two servers. */
+const CONNECTION_LOST = [0, 32, 210]
 
 export interface ServerState {
   readonly server: Server
@@ -25,6 +37,8 @@ export interface ServerState {
   fault: string | null
   /** Says that the replica is behind the others; null = it is not. */
   lag: string | null
+  /** It is behind only by the last inserts of a replica that has failed. */
+  isSurvivor: boolean
   /** Why `createTables` has failed on this replica. */
   creationFault: string | null
 }
@@ -46,6 +60,7 @@ export class Servers {
       facts: null,
       fault: `${url} was not asked yet`,
       lag: null,
+      isSurvivor: false,
       creationFault: null,
     }))
   }
@@ -117,7 +132,7 @@ export class Servers {
   /** The shard's first usable server, if possible one that is not behind. */
   stateOf(shard: number): ServerState | undefined {
     const usable = this.#usableOf(shard)
-    return usable.find(({ lag }) => lag === null) ?? usable[0]
+    return usable.find(({ lag }) => lag === null) ?? usable.find(isReadable) ?? usable[0]
   }
 
   /** Throws `unavailable`. */
@@ -133,6 +148,17 @@ export class Servers {
     if (lag !== null) throw new HyperbyteError('unavailable', lag)
   }
 
+  /** False when a shard is known to have too few replicas. The Keeper learns that only when a session expires. */
+  hasQuorum(quorum: Quorum): boolean {
+    return !this.shards.some((shard) => this.#lacksQuorum(shard, quorum))
+  }
+
+  /** Throws `unavailable`. */
+  checkQuorum(quorum: Quorum): void {
+    this.check()
+    if (!this.hasQuorum(quorum)) throw lackOfQuorum(this.#added.flatMap((state) => troubleOf(state) ?? []).join('; '))
+  }
+
   /** Calls `use` with the server of `stateOf`; without a shard, with each server in turn. Throws `unavailable`. */
   async use<T>(shard: number | null, use: (server: Server) => Promise<T>): Promise<T> {
     const server = this.#choose(shard)
@@ -144,20 +170,27 @@ export class Servers {
     }
   }
 
-  /** As `use`, for a SELECT. It is repeated once when the connection fails before the first block. */
+  /** As `use`, for a SELECT. Before the first block, it is repeated once when a server fails, and on a survivor when its shard is stale. */
   async *blocks(shard: number | null, statement: Statement): AsyncGenerator<Block> {
-    for (let mayRepeat = true; ; mayRepeat = false) {
-      if (shard !== null) this.checkCurrent(shard)
-      const server = this.#choose(shard)
+    let [hasBlocks, wasLost, wasStale] = [false, false, false]
+    for (;;) {
+      if (shard !== null && !this.stateOf(shard)?.isSurvivor) this.checkCurrent(shard)
+      const survivor = shard === null ? this.#findSurvivor(wasStale) : undefined
+      const server = survivor ?? this.#choose(shard)
+      const settings = { ...statement.settings, ...(survivor && READ_ON_SURVIVOR) }
       try {
-        for await (const block of server.blocks(statement)) {
-          mayRepeat = false
+        for await (const block of server.blocks({ ...statement, settings })) {
+          hasBlocks = true
           yield block
         }
         return
       } catch (error) {
         this.#noteFailure(server, error)
-        if (!mayRepeat || !(error instanceof ClickHouseError) || error.number !== 0) throw this.#explain(error)
+        if (hasBlocks || !(error instanceof ClickHouseError)) throw this.#explain(error)
+        if (error.isUnsent) continue
+        if (!wasLost && CONNECTION_LOST.includes(error.number)) wasLost = true
+        else if (!wasStale && SHARD_MISSING.includes(error.number) && this.#findSurvivor(true)) wasStale = true
+        else throw this.#explain(error)
       }
     }
   }
@@ -217,7 +250,7 @@ export class Servers {
   /** Ends the statements that run. Later ones fail. */
   close(): void {
     this.#isClosed = true
-    for (const { server } of this.states) server.interrupt(CLOSED, 'all')
+    for (const { server } of this.states) server.interrupt(CLOSED, () => true)
   }
 
   /** The facts of the first shard, whose tables have the layout of the database. */
@@ -257,6 +290,27 @@ export class Servers {
     return live[this.#turn++ % live.length]
   }
 
+  /**
+   * Returns the server that must read its own shard. ClickHouse then checks the delay of no replica, so all other shards must be
+   * complete. `isStale`: ClickHouse has reported a lag, which a probe finds some seconds later.
+   */
+  #findSurvivor(isStale: boolean): Server | undefined {
+    this.check()
+    const [state, ...others] = this.shards.flatMap((shard) => {
+      const usable = this.#usableOf(shard)
+      return usable.filter(({ lag }) => lag === null).length < usable[0].facts!.replicaCount ? this.stateOf(shard)! : []
+    })
+    if (state === undefined || others.length > 0) return undefined
+    return state.isSurvivor || (isStale && state.lag === null) ? state.server : undefined
+  }
+
+  #lacksQuorum(shard: number, quorum: Quorum): boolean {
+    const down = this.states.filter((state) => state.facts?.shard === shard && !isUsable(state))
+    if (down.length === 0) return false
+    const { replicaCount } = down[0].facts!
+    return replicaCount - down.length < replicasNeeded(quorum, replicaCount)
+  }
+
   #noteFailure(server: Server, error: unknown): void {
     const state = this.states.find((each) => each.server === server)!
     if (error instanceof ClickHouseError && error.isUnsent) state.fault = error.message
@@ -276,17 +330,46 @@ export class Servers {
       // New tables may be a replica that still copies the others. It is not usable before its first sync.
       if (!isUsable(state) && facts.hasTables) state.fault ??= `ClickHouse at ${server.url} is catching up`
       state.facts = facts
-      state.lag = facts.hasTables && facts.replica !== null ? await findLag(server, facts, this.tables) : null
+      const lag = facts.hasTables && facts.replica !== null ? await findLag(server, facts, this.tables) : null
+      state.isSurvivor = lag !== null && (await this.#hasSurvived(state))
+      state.lag = lag
       state.fault = null
     } catch (error) {
       const wasUsable = isUsable(state)
       state.fault = (error as Error).message
-      if (!wasUsable) return
-      // A statement on another server waits for this one, unless a replica takes over.
-      for (const { server } of this.fault === null ? [state] : this.states)
-        server.interrupt(`interrupted: ${state.fault}`, 'work')
+      this.#interruptFor(state, wasUsable)
     }
   }
+
+  /**
+   * A replica that was away or behind is no survivor, because it may lack the writes of any length of time. Half of the replicas
+   * must be left, so that one of them has each write that a majority has confirmed.
+   */
+  async #hasSurvived(state: ServerState): Promise<boolean> {
+    const facts = state.facts!
+    const left = this.#usableOf(facts.shard).filter(isReadable)
+    if (!left.includes(state) || 2 * left.length < facts.replicaCount) return false
+    const sources = left.map((each) => each.facts!.replica!)
+    return await hasInsertsOf(state.server, facts, this.tables, sources)
+  }
+
+  /** Ends the statements that wait for a server that has failed. */
+  #interruptFor(failed: ServerState, wasUsable: boolean): void {
+    for (const state of this.states) {
+      // A statement on another server waits for this one, unless a replica takes over.
+      const isLost = wasUsable && (state === failed || this.fault !== null)
+      const isMeant = ({ isProbe, settings }: Statement): boolean => {
+        const quorum = settings?.['insert_quorum'] as Quorum | undefined
+        return isLost ? !isProbe : quorum !== undefined && this.#lacksQuorum(state.facts!.shard, quorum)
+      }
+      state.server.interrupt(`interrupted: ${failed.fault}`, isMeant)
+    }
+  }
+}
+
+/** Of a usable server. */
+function isReadable({ lag, isSurvivor }: ServerState): boolean {
+  return lag === null || isSurvivor
 }
 
 function isUsable({ facts, fault }: ServerState): boolean {

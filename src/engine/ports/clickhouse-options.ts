@@ -18,6 +18,7 @@ export interface ClickHouseOptions extends ClickHouseAccess {
   readonly insertIntervalMs: number
   /** Of writes that name none. It counts the replicas of a shard. */
   readonly writeConsistency: Consistency
+  readonly writeConsistencyMax: Consistency
   /**
    * What a new data directory does when the database in ClickHouse is in use. `refuse`: it does not start. `join`: it waits for the
    * metadata of its cluster. `adopt`: it takes the metadata from ClickHouse, and the former nodes are locked out.

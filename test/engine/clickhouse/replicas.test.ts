@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { clickhouseSection } from '../../../src/client/sections/clickhouse-section.js'
 import { DeletedMasks } from '../../../src/engine/clickhouse/deleted-masks.js'
 import { Servers } from '../../../src/engine/clickhouse/servers.js'
+import type { AskedConsistency } from '../../../src/engine/domain/consistency.js'
 import { type ClickHouseOptions, examineServers, type HttpPost } from '../../../src/engine/index.js'
 import { judgeClickHouse } from '../../../src/operations/doctor/check-clickhouse.js'
 import { openTestEngine } from '../open-test-engine.js'
@@ -12,6 +13,7 @@ import { openTestEngine } from '../open-test-engine.js'
 const READ_ONLY = 'Code: 242. DB::Exception: Table is in readonly mode. (TABLE_IS_READ_ONLY)'
 const BEHIND = 'Code: 159. DB::Exception: SYNC REPLICA: command timed out. (TIMEOUT_EXCEEDED)'
 const REMEMBERED = 'Code: 253. DB::Exception: Replica /hyperbyte/hb/1/meta/replicas/b:9000 already exists.'
+const TOO_FEW = 'Code: 285. DB::Exception: Number of alive replicas (1) is less than requested quorum (2/2).'
 const INACTIVE = 'Code: 341. DB::Exception: Mutation is not finished because some replicas are inactive right now: b'
 
 interface Sent {
@@ -31,13 +33,37 @@ class FakeShard {
 
   options(more: Partial<ClickHouseOptions> = {}): ClickHouseOptions {
     const access = { urls: ['http://a', 'http://b'], database: 'hb', username: 'u', password: '', cluster: 'main' }
-    return { ...access, post: this.#post, insertIntervalMs: 0, writeConsistency: 'one', ifOwned: 'refuse', ...more }
+    return {
+      ...access,
+      post: this.#post,
+      insertIntervalMs: 0,
+      writeConsistency: 'one',
+      writeConsistencyMax: 'all',
+      ifOwned: 'refuse',
+      ...more,
+    }
   }
 
   async open(more: Partial<ClickHouseOptions> = {}) {
     const db = await openTestEngine({ randomBytes, clickhouse: this.options(more) })
     onTestFinished(() => db.remove())
-    return { ...db, reasons: () => clickhouseSection.reasons(clickhouseSection.measure(db.engine)!) }
+    const writeWith = (consistency: AskedConsistency) =>
+      db.engine.write({
+        database: 'db',
+        retentionPolicy: '',
+        precision: 'ns',
+        format: 'line-protocol',
+        nowNs: 0n,
+        body: Buffer.from('m v=1 1'),
+        consistency,
+      })
+    return { ...db, writeWith, reasons: () => clickhouseSection.reasons(clickhouseSection.measure(db.engine)!) }
+  }
+
+  quorumsOf(table: string): string[] {
+    return this.sent.flatMap(({ sql, settings }) =>
+      sql.startsWith(`INSERT INTO \`hb\`.${table}`) ? (settings['insert_quorum'] ?? '0') : [],
+    )
   }
 
   last(pattern: RegExp): Sent {
@@ -159,25 +185,59 @@ test('a query never falls back to a replica that is behind, and an insert goes t
 test('names have the quorum of their values, also after a weaker write has listed them', async () => {
   const shard = new FakeShard()
   const db = await shard.open()
-  for (const consistency of ['one', 'all', 'all'] as const) {
-    await db.engine.write({
-      database: 'db',
-      retentionPolicy: '',
-      precision: 'ns',
-      format: 'line-protocol',
-      nowNs: 0n,
-      body: Buffer.from('m v=1 1'),
-      consistency,
-    })
-  }
-  const quorumsOf = (table: string) =>
-    shard.sent.flatMap(({ sql, settings }) =>
-      sql.startsWith(`INSERT INTO \`hb\`.${table}`) ? (settings['insert_quorum'] ?? '0') : [],
-    )
-  expect([quorumsOf('names'), quorumsOf('points')]).toEqual([
+  for (const consistency of ['one', 'all', 'all'] as const) await db.writeWith(consistency)
+  expect([shard.quorumsOf('names'), shard.quorumsOf('points')]).toEqual([
     ['0', '2'],
     ['0', '2', '2'],
   ])
+})
+
+test('a write without its quorum is refused as not stored, is not repeated, and takes no weaker write along', async () => {
+  const shard = new FakeShard()
+  const db = await shard.open({ insertIntervalMs: 100 })
+  await db.writeWith('all')
+  shard.sent.length = 0
+  shard.refuse = ({ settings }) => settings['insert_quorum'] === '2' && TOO_FEW
+  const results = await Promise.allSettled((['one', 'all', 'one'] as const).map(db.writeWith))
+  const refusal = { code: 'unavailable', message: expect.stringContaining('too few replicas for this write') }
+  expect(results).toMatchObject([{ status: 'fulfilled' }, { reason: refusal }, { status: 'fulfilled' }])
+  expect(shard.quorumsOf('points').filter((quorum) => quorum === '2')).toHaveLength(1)
+})
+
+test('`any` gets the default quorum while that is possible, and no write gets more than the maximum', async () => {
+  const shard = new FakeShard()
+  const db = await shard.open({ writeConsistency: 'quorum', writeConsistencyMax: 'quorum' })
+  await db.writeWith('any')
+  await db.writeWith('all')
+  shard.refuse = ({ host }) => host === 'b' && 'ECONNREFUSED'
+  await expect.poll(db.reasons).toHaveLength(1)
+  await db.writeWith('any')
+  await expect(db.writeWith('quorum')).rejects.toThrow(/too few replicas.*http:\/\/b/)
+  expect(shard.quorumsOf('points')).toEqual(['auto', 'auto', '0'])
+})
+
+test('a repeated insert keeps its token on one replica, and gets a new one on the next', async () => {
+  const shard = new FakeShard()
+  const db = await shard.open()
+  const inserts = () => shard.sent.filter(({ sql }) => sql.startsWith('INSERT INTO `hb`.points'))
+  shard.refuse = ({ host }) => host === 'a' && inserts().length > 0 && 'other side closed'
+  await db.write('m v=1 1')
+  const sent = inserts().map(({ host, settings }) => `${host} ${settings['insert_deduplication_token']}`)
+  const [first, second, ...more] = [...new Set(sent)].map((each) => each.split(' '))
+  expect([first[0], second[0], more]).toEqual(['a', 'b', []])
+  expect(second[1]).not.toBe(first[1])
+})
+
+test('a replica that was away is no survivor, although it has all inserts of the replicas that are left', async () => {
+  const shard = new FakeShard()
+  const db = await shard.open()
+  await db.write('m v=1 1')
+  shard.refuse = ({ host }) => host === 'a' && 'ECONNREFUSED'
+  await expect.poll(db.reasons).toHaveLength(1)
+  shard.refuse = ({ host, sql }) => (host === 'b' ? 'ECONNREFUSED' : sql.endsWith('LIGHTWEIGHT') && BEHIND)
+  await expect.poll(() => db.engine.clickhouse!.status.servers[0].fault).toContain('lacks rows')
+  await db.ask('SELECT v FROM m')
+  expect(shard.last(/FROM `hb`.points FINAL/).settings['max_replica_delay_for_distributed_queries']).toBe('2')
 })
 
 test('a delete succeeds while a replica is down, on a replica that was synced first', async () => {
