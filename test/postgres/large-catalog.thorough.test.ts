@@ -49,7 +49,7 @@ const ABOUT_ONE = [
   [`${COLUMNS} = 'm7'`, 30],
   [`${COLUMNS} IN ($1, 'none')`, 30],
   [GRAFANA.replaceAll('cpu', 'm7'), 30],
-  [GRAFANA.replaceAll('cpu', 'autogen.m7'), 30],
+  [GRAFANA.replaceAll('cpu', 'public.m7'), 30],
   ["SELECT attname FROM pg_attribute WHERE attrelid = 'm7'::regclass", 30],
   // psql
   [
@@ -58,11 +58,11 @@ const ABOUT_ONE = [
     1,
   ],
   [
-    `SELECT 1 FROM pg_class c LEFT JOIN pg_class tc ON c.reltoastrelid = tc.oid WHERE c.oid = '${oidOf('autogen', 'm7')}'`,
+    `SELECT 1 FROM pg_class c LEFT JOIN pg_class tc ON c.reltoastrelid = tc.oid WHERE c.oid = '${oidOf('public', 'm7')}'`,
     1,
   ],
   [
-    `SELECT pg_catalog.col_description(a.attrelid, a.attnum) FROM pg_attribute a WHERE a.attrelid = '${oidOf('autogen', 'm7')}'`,
+    `SELECT pg_catalog.col_description(a.attrelid, a.attnum) FROM pg_attribute a WHERE a.attrelid = '${oidOf('public', 'm7')}'`,
     30,
   ],
   // JDBC
@@ -88,7 +88,7 @@ const ABOUT_MORE = [
   ["pg_class c FULL JOIN pg_attribute a ON a.attrelid = c.oid AND c.relname = 'm1'", 17],
   ["pg_class c JOIN pg_attribute a ON a.attrelid <> c.oid WHERE c.relname = 'm1'", 10],
   ["pg_class WHERE relname = 'm1' AND (SELECT count(*) FROM pg_class) = 3", 1],
-  ["pg_tables t(tablename, other) WHERE tablename = 'autogen'", 3],
+  ["pg_tables t(tablename, other) WHERE tablename = 'public'", 3],
   ["pg_description WHERE objoid = 'm1'::regclass AND col_description('m2'::regclass, 1) = 'time'", 5],
 ] as const
 

@@ -1,11 +1,11 @@
 /**
  * Replays the statements that tools send by themselves, in the dialect `postgresql`. An empty line separates two queries of a file.
- * `:schema` and `:table` stand for the OIDs of `autogen` and `cpu`, which a tool has from an earlier answer.
+ * `:schema` and `:table` stand for the OIDs of `public` and `cpu`, which a tool has from an earlier answer.
  */
 
 import { readdirSync, readFileSync } from 'node:fs'
 import type pg from 'pg'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { INFORMATION_SCHEMA, PG_CATALOG } from '../../src/postgres/catalog/catalog-tables.js'
 import {
   openFilledEngine,
@@ -94,8 +94,43 @@ test.each([
   ['SELECT count(*), count(n), max(n), sum(n + 1) FROM (SELECT indrelid AS n FROM pg_index) i', '0|0||'],
   ['SELECT count(*), count(n) FROM pg_class LEFT JOIN (SELECT indrelid AS n FROM pg_index) i ON n = oid', '3|0'],
   ['SELECT coalesce((SELECT indrelid FROM pg_index), 7) + 1', '8'],
+  // TypeORM computes the names of tables and types.
+  [
+    `SELECT col_description((table_catalog || '.' || table_schema || '.' || quote_ident(table_name))::regclass::oid, ordinal_position),
+      ('"' || udt_schema || '"."' || udt_name || '"')::regtype::text
+    FROM information_schema.columns WHERE table_name = 'Disk IO' ORDER BY ordinal_position`,
+    'time|timestamp with time zone; tag|text; field|bigint',
+  ],
 ])('%s is answered', async (text, expected) => {
   expect((await textRows(await postgres.connect(), text)).map((row) => row.join('|')).join('; ')).toBe(expected)
+})
+
+const LISTING = "SELECT table_schema || '.' || table_name FROM information_schema.tables ORDER BY 1"
+
+test.each([
+  ['public', 'public'],
+  ['"Year", public', 'public'],
+  ['autogen', 'autogen'],
+])(
+  'with the search_path %s, the default policy is listed once, as %s, and is read by both names',
+  async (path, schema) => {
+    const client = await postgres.connect()
+    await client.query(`SET search_path = ${path}`)
+    expect((await textRows(client, LISTING)).flat()).toEqual(['Year.old', `${schema}.Disk IO`, `${schema}.cpu`])
+    const text = `SELECT count(*) FROM public.cpu a, autogen.cpu b WHERE 'autogen.cpu'::regclass = '${schema}.cpu'::regclass`
+    expect(await textRows(client, text)).toEqual([['4']])
+  },
+)
+
+test.each([
+  ['CREATE DATABASE "Public"', 'DROP DATABASE "Public"'],
+  ['CREATE RETENTION POLICY public ON db DURATION 0s REPLICATION 1', 'DROP RETENTION POLICY public ON db'],
+])('the default policy keeps its name after %s', async (create, drop) => {
+  await data.ask(create)
+  onTestFinished(async () => void (await data.ask(drop)))
+  const client = await postgres.connect()
+  expect((await textRows(client, LISTING)).flat()).toEqual(['Year.old', 'autogen.Disk IO', 'autogen.cpu'])
+  expect(await textRows(client, 'SELECT current_schema, count(*) FROM cpu')).toEqual([['autogen', '2']])
 })
 
 test('every table of the catalog can be read, and `*` leaves out the system columns', async () => {

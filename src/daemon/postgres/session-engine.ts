@@ -1,7 +1,7 @@
 /** The engine's SQL as one session sees it: with its user, database and settings. */
 
 import { type Ending, SqlError, type SqlParameter, type SqlRequest } from '../../engine/index.js'
-import { type CatalogTable, numberTables, type SessionFacts } from '../../postgres/catalog/session-facts.js'
+import { type CatalogTable, numberTables, type SessionFacts, schemaOf } from '../../postgres/catalog/session-facts.js'
 import { locateError, planSelect, type SelectPlan } from '../../postgres/plan-select.js'
 import { SessionSettings } from '../../postgres/session-settings.js'
 import { SQL_STATE, statementError } from '../../postgres/sql-state.js'
@@ -31,11 +31,11 @@ export class SessionEngine {
     this.#startup = startup
     this.#identity = identity
     this.#processId = processId
-    const policy = this.#access().database?.defaultRetentionPolicy || 'public'
+    const { defaultPolicy, publicPolicy } = this.#access([])
     this.settings = new SessionSettings(
       {
         session_authorization: startup.user,
-        search_path: quoteUnlessPlain(policy),
+        search_path: quoteUnlessPlain(schemaOf(defaultPolicy || 'public', publicPolicy)),
         'hyperbyte.dialect': context.settings.dialect ?? 'postgresql',
       },
       startup.settings,
@@ -87,22 +87,30 @@ export class SessionEngine {
     }
   }
 
-  #access() {
+  /** The default policy is the schema `public`, unless `searchPath` has the policy's own name. */
+  #access(searchPath: readonly string[]) {
     const { catalog } = this.#context.engine
     const authorizer = databaseAuthorizerOf(this.#identity, catalog)
     const mayRead = (name: string) => authorizer?.mayRead(name) ?? true
     const database = mayRead(this.#startup.database) ? catalog.database(this.#startup.database) : undefined
-    return { authorizer, database, mayRead }
+    const databases = [...catalog.meta.databases.keys()].filter(mayRead)
+    const policies = database?.retentionPolicies.map(({ name }) => name) ?? []
+    // In a statement, `public` means a policy or database of that name first.
+    const others = [...policies, ...databases.filter((name) => name !== database?.name)]
+    const isTaken = others.some((name) => name.toLowerCase() === 'public')
+    const defaultPolicy = database?.defaultRetentionPolicy ?? ''
+    const publicPolicy = isTaken || searchPath.includes(defaultPolicy) ? null : defaultPolicy
+    return { authorizer, databases, policies, defaultPolicy, publicPolicy }
   }
 
   #prepare(select: Select, given: readonly SqlParameter[], signal: Ending): { plan: SelectPlan; request: SqlRequest } {
     const { engine, settings, nowNs } = this.#context
-    const { authorizer, database, mayRead } = this.#access()
-    const schemas = database?.retentionPolicies.map(({ name }) => name) ?? []
-    const path = this.settings.schemas
-    const fallback = path.length === 0 || path.includes('public') ? (database?.defaultRetentionPolicy ?? '') : path[0]
+    const { authorizer, databases, policies, defaultPolicy, publicPolicy } = this.#access(this.settings.schemas)
     // The first policy in the path has the tables. `public` stands for the default one.
-    const schema = path.find((name) => schemas.includes(name)) ?? fallback
+    const path = this.settings.schemas.map((name) =>
+      name === 'public' && !policies.includes(name) ? defaultPolicy : name,
+    )
+    const policy = path.find((name) => policies.includes(name)) ?? path[0] ?? defaultPolicy
     let tables: ReadonlyMap<string, CatalogTable> | undefined
     const facts: SessionFacts = {
       user: this.#startup.user,
@@ -110,11 +118,12 @@ export class SessionEngine {
       processId: this.#processId,
       programVersion: PROGRAM_VERSION,
       settings: this.settings,
-      schema,
-      schemas,
-      databases: [...engine.catalog.meta.databases.keys()].filter(mayRead),
+      schema: schemaOf(policy, publicPolicy),
+      schemas: policies.map((name) => schemaOf(name, publicPolicy)),
+      publicPolicy,
+      databases,
       tables: () => {
-        tables ??= numberTables(engine.sql.tables(this.#startup.database, authorizer))
+        tables ??= numberTables(engine.sql.tables(this.#startup.database, authorizer), publicPolicy)
         return tables
       },
     }
@@ -126,7 +135,7 @@ export class SessionEngine {
       database: this.#startup.database,
       consistency: this.settings.consistency,
       isStoredOnly: this.settings.get('hyperbyte.rollups')?.toLowerCase() === 'off',
-      retentionPolicy: schema,
+      retentionPolicy: policy,
       user: this.#identity.kind === 'user' ? this.#startup.user : '',
       limits: { ...settings.limits, timeoutMs: timeouts.length === 0 ? 0 : Math.min(...timeouts) },
       nowNs: clockNs,

@@ -12,7 +12,7 @@ import type { CatalogDefinition } from './catalog-definition.js'
 import { PG_CATALOG, TABLE_NAMES } from './catalog-tables.js'
 import { LISTED_TYPES, PSEUDO_OIDS } from './catalog-types.js'
 import { KEYWORDS } from './keywords.js'
-import { oidOf, type SessionFacts, TRANSACTION_ID, tableKey, USER_OID } from './session-facts.js'
+import { oidOf, type SessionFacts, schemaOf, TRANSACTION_ID, tableKey, USER_OID } from './session-facts.js'
 
 export interface Operand {
   readonly sql: string
@@ -67,12 +67,13 @@ export function formatType(oid: string): string {
   return `CASE ${oid} ${TITLE_OF_OID} END`
 }
 
-/** The OID of a type, by its name or its title. */
-export function findType(written: string): number | undefined {
-  const name = written.replace(/\[\]$/, '')
-  const type = Object.entries(LISTED_TYPES).find(([own, { title }]) => name === own || name === title)?.[1]
-  return name === written ? (type?.oid ?? OTHER_OIDS.get(name)) : type?.arrayOid
-}
+/** The OID of each type, by its name and by its title. */
+export const TYPE_OIDS: ReadonlyMap<string, number> = new Map([
+  ...OTHER_OIDS,
+  ...Object.entries(LISTED_TYPES).flatMap(([name, { title, oid, arrayOid }]) =>
+    [name, title].flatMap((each) => [[each, oid] as const, [`${each}[]`, arrayOid] as const]),
+  ),
+])
 
 const user: Expansion = (_, { facts }) => quoteString(facts.user)
 const database: Expansion = (_, { facts }) => quoteString(facts.database)
@@ -175,7 +176,7 @@ const BY_RESULT: Partial<Record<CatalogFunction['type'], Readonly<Record<string,
     pg_postmaster_start_time: () => `'${new Date(performance.timeOrigin).toISOString()}'::timestamptz`,
   },
   regtype: {
-    to_regtype: ([name]) => `${findType(requireConstant(name)) ?? 'NULL'}::int`,
+    to_regtype: ([name]) => `${TYPE_OIDS.get(requireConstant(name)) ?? 'NULL'}::int`,
   },
   regclass: {
     to_regclass: ([name], { facts }) => `${findTable(requireConstant(name), facts) ?? 'NULL'}::int`,
@@ -195,7 +196,7 @@ export const CASTS: ReadonlyMap<string, Expansion> = new Map(
   Object.entries<Expansion>({
     oid: ([value]) => `(${value.sql})::bigint`,
     ...each('name char regproc regprocedure regnamespace regrole', ([value]) => `(${value.sql})::text`),
-    regtype: ([{ sql, constant }]) => String(findType(constant ?? '') ?? formatType(sql)),
+    regtype: ([{ sql, constant }]) => String(TYPE_OIDS.get(constant ?? '') ?? formatType(sql)),
     regclass: ([{ sql, constant }], { facts, table }) => {
       if (constant === null) {
         const names = `SELECT oid AS _oid, relname AS _name FROM ${table('names', TABLE_NAMES)}`
@@ -222,6 +223,6 @@ export function findTable(path: string, facts: SessionFacts): number | undefined
     .filter(isIdentifier)
     .map(({ value }) => value)
     .reverse()
-  const table = facts.tables().get(tableKey(schema, name))
+  const table = facts.tables().get(tableKey(schemaOf(schema, facts.publicPolicy), name))
   return table?.oid ?? (PG_CATALOG.has(name) ? oidOf('pg_catalog', name) : undefined)
 }

@@ -24,8 +24,7 @@ function columnsOf(tables: readonly CatalogTable[]) {
 /** The part of `pg_class` that functions and casts look up. It has all measurements, and needs none of their columns. */
 export const TABLE_NAMES: CatalogDefinition = {
   columns: 'oid:int relname relnamespace:int',
-  rows: (facts) =>
-    Array.from(facts.tables().values(), (table) => [table.oid, table.name, oidOf(table.retentionPolicy)]),
+  rows: (facts) => Array.from(facts.tables().values(), (table) => [table.oid, table.name, oidOf(table.schema)]),
 }
 
 const ROLES: CatalogDefinition = {
@@ -57,8 +56,7 @@ export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
     pg_class: {
       columns: 'oid:int relname relnamespace:int relnatts:smallint',
       keys: { oid: 'oid', name: 'relname' },
-      rows: (_, tables) =>
-        tables.map((table) => [table.oid, table.name, oidOf(table.retentionPolicy), table.columns().length]),
+      rows: (_, tables) => tables.map((table) => [table.oid, table.name, oidOf(table.schema), table.columns().length]),
       derived: `0 reltype, 0 reloftype, ${USER_OID} relowner, 0 relam, 0 relfilenode, 0 reltablespace, 0 relpages, -1::real reltuples,
         0 reltoastrelid, false relhasindex, false relisshared, 'p' relpersistence, 'r' relkind, 0::smallint relchecks, false relhasrules,
         false relhastriggers, false relhassubclass, false relrowsecurity, false relforcerowsecurity, true relispopulated,
@@ -82,7 +80,7 @@ export const PG_CATALOG: ReadonlyMap<string, CatalogDefinition> = new Map(
     pg_tables: {
       columns: 'schemaname tablename tableowner',
       keys: { name: 'tablename' },
-      rows: (facts, tables) => tables.map((table) => [table.retentionPolicy, table.name, facts.user]),
+      rows: (facts, tables) => tables.map((table) => [table.schema, table.name, facts.user]),
       derived: 'NULL::text AS tablespace, false hasindexes, false hasrules, false hastriggers, false rowsecurity',
     },
     pg_settings: {
@@ -171,7 +169,7 @@ export const INFORMATION_SCHEMA: ReadonlyMap<string, CatalogDefinition> = new Ma
     tables: {
       columns: TABLE_NAME,
       keys: { name: 'table_name' },
-      rows: (facts, tables) => tables.map((table) => [facts.database, table.retentionPolicy, table.name]),
+      rows: (facts, tables) => tables.map((table) => [facts.database, table.schema, table.name]),
       derived: `'BASE TABLE' table_type, 'NO' is_insertable_into, 'NO' is_typed, NULL::text self_referencing_column_name,
         NULL::text reference_generation, NULL::text user_defined_type_catalog, NULL::text user_defined_type_schema,
         NULL::text user_defined_type_name, NULL::text commit_action`,
@@ -182,7 +180,7 @@ export const INFORMATION_SCHEMA: ReadonlyMap<string, CatalogDefinition> = new Ma
       rows: (facts, tables) =>
         columnsOf(tables).map(({ table, name, type, number, kind }) => {
           const isNullable = kind === 'time' ? 'NO' : 'YES'
-          return [facts.database, table.retentionPolicy, table.name, name, number, isNullable, TYPES[type].title, type]
+          return [facts.database, table.schema, table.name, name, number, isNullable, TYPES[type].title, type]
         }),
       derived: `NULL::text column_default, NULL::int character_maximum_length, NULL::int character_octet_length,
         CASE udt_name WHEN 'float8' THEN 53 WHEN 'int8' THEN 64 END numeric_precision, CASE udt_name WHEN 'int8' THEN 0 END numeric_scale,

@@ -13,9 +13,11 @@ export interface SessionFacts {
   readonly processId: number
   readonly programVersion: string
   readonly settings: SessionSettings
-  /** The retention policy of table names without one. */
+  /** The schema of table names without one. */
   readonly schema: string
   readonly schemas: readonly string[]
+  /** The policy that the catalog lists as `public`. Each other policy is the schema of its own name. */
+  readonly publicPolicy: string | null
   readonly databases: readonly string[]
   /** By `tableKey`. */
   tables(): ReadonlyMap<string, CatalogTable>
@@ -23,6 +25,7 @@ export interface SessionFacts {
 
 export interface CatalogTable extends ListedTable {
   readonly oid: number
+  readonly schema: string
 }
 
 /** PostgreSQL's own numbers. */
@@ -41,15 +44,21 @@ export function oidOf(...path: readonly string[]): number {
   return FIRST_FREE_OID + (crc32(JSON.stringify(path)) >>> 2)
 }
 
+/** Each table is listed once, because some clients ask for columns by the table's name alone. */
+export function schemaOf(policy: string, publicPolicy: string | null): string {
+  return policy === publicPolicy ? 'public' : policy
+}
+
 /** Of two tables with the same hash, the later one takes the next free number. */
-export function numberTables(tables: readonly ListedTable[]): Map<string, CatalogTable> {
+export function numberTables(tables: readonly ListedTable[], publicPolicy: string | null): Map<string, CatalogTable> {
   const taken = new Set<number>()
   const numbered = new Map<string, CatalogTable>()
   for (const table of tables) {
-    let oid = oidOf(table.retentionPolicy, table.name)
+    const schema = schemaOf(table.retentionPolicy, publicPolicy)
+    let oid = oidOf(schema, table.name)
     while (taken.has(oid)) oid++
     taken.add(oid)
-    numbered.set(tableKey(table.retentionPolicy, table.name), { oid, ...table })
+    numbered.set(tableKey(schema, table.name), { oid, schema, ...table })
   }
   return numbered
 }

@@ -138,7 +138,7 @@ describe.each(DIALECTS)('in the dialect %s', (dialect) => {
         streamed: 12_502_500,
         copied: 'a,"say ""hi"", twice"\nb,\n',
         delete: 'refused',
-        schemas: ['Year', 'autogen'],
+        schemas: ['Year', 'public'],
         tables: ['Disk IO', 'cpu', 'old'],
         has: [true, false],
         columns: ['time TIMESTAMP', 'host TEXT', 'n BIGINT', 'note TEXT', 'ok BOOLEAN', 'usage DOUBLE_PRECISION'],

@@ -15,9 +15,8 @@ net_io,host=webx1 sent=9u,errs=17i 1774567800000000000
 net_io,host=web_1 sent=2u,errs=25i,load=1.5 1774576800000000000
 netxio v=1 1`
 const COLUMNS = 'time timestamptz NOT NULL, host text, errs int8, load float8, sent numeric'
-const SAME_ROWS = `CREATE SCHEMA autogen; ALTER DATABASE postgres SET search_path = autogen;
-  CREATE TABLE autogen.net_io (${COLUMNS}); CREATE TABLE autogen.netxio (time timestamptz NOT NULL, v float8);
-  INSERT INTO autogen.net_io VALUES
+const SAME_ROWS = `CREATE TABLE public.net_io (${COLUMNS}); CREATE TABLE public.netxio (time timestamptz NOT NULL, v float8);
+  INSERT INTO public.net_io VALUES
     ('2026-03-26 12:00Z', 'web_1', 12, 0.5, 5), ('2026-03-26 23:30Z', 'webx1', 17, NULL, 9), ('2026-03-27 02:00Z', 'web_1', 25, 1.5, 2)`
 
 interface Server {
@@ -85,8 +84,8 @@ needs('postgresql').test('postgres_fdw imports tables, and pushes down condition
       `BEGIN; CREATE EXTENSION postgres_fdw; CREATE SCHEMA far; SET search_path = far;
       CREATE SERVER remote FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '127.0.0.1', port '${port}', dbname '${database}');
       CREATE USER MAPPING FOR bench SERVER remote OPTIONS (user 'bench');
-      IMPORT FOREIGN SCHEMA autogen FROM SERVER remote INTO far;
-      CREATE FOREIGN TABLE by_hand (${COLUMNS}) SERVER remote OPTIONS (schema_name 'autogen', table_name 'net_io')`,
+      IMPORT FOREIGN SCHEMA public FROM SERVER remote INTO far;
+      CREATE FOREIGN TABLE by_hand (${COLUMNS}) SERVER remote OPTIONS (schema_name 'public', table_name 'net_io')`,
       "SELECT table_name, column_name, data_type, is_nullable FROM information_schema.columns WHERE table_schema = 'far' ORDER BY 1, 2",
       ...pushed.flatMap((query) => [query, `EXPLAIN (VERBOSE, COSTS OFF) ${query}`]),
       'SELECT host, sum(sent) FROM net_io GROUP BY 1 HAVING count(*) > 1',

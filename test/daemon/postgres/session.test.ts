@@ -151,7 +151,7 @@ test('search_path chooses the policy, and a rollback or RESET takes a setting ba
   await client.query('BEGIN; SET search_path TO nope, "Year"')
   expect(await textRows(client, 'SELECT v, current_schema FROM old')).toEqual([['1', 'Year']])
   await client.query('ROLLBACK; BEGIN; SET LOCAL search_path = "Year"; COMMIT')
-  expect(await textRows(client, 'SHOW search_path')).toEqual([['autogen']])
+  expect(await textRows(client, 'SHOW search_path')).toEqual([['public']])
   await client.query('SET search_path = nope')
   expect(await stateOf(client.query('FROM cpu'))).toBe('42P01')
   await client.query('RESET ALL; FROM cpu')

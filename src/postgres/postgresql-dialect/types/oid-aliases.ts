@@ -1,7 +1,7 @@
 /** `regclass` and its like are numbers that are written and printed as names from the catalog. */
 
 import { quoteString } from '../../../engine/index.js'
-import { findTable, findType, formatType, quoteIdent } from '../../catalog/catalog-functions.js'
+import { findTable, formatType, quoteIdent, TYPE_OIDS } from '../../catalog/catalog-functions.js'
 import { TABLE_NAMES } from '../../catalog/catalog-tables.js'
 import { PROCEDURES } from '../../catalog/catalog-types.js'
 import { CATALOG_OID, oidOf, USER_OID } from '../../catalog/session-facts.js'
@@ -10,14 +10,12 @@ import type { Context } from './context.js'
 import { failIf, fill, once } from './sql-template.js'
 import type { Type } from './value.js'
 
+/** A name may have the schema `pg_catalog`, and quotes. */
+const DECORATED = '^(?:"?pg_catalog"?\\.)?(?:"(.*)"|(.*))$'
+
 export function oidOfName(type: Type, written: string, context: Context): number {
-  const name = written.replace(/^pg_catalog\./, '')
-  const oid =
-    type === 'regclass'
-      ? findTable(written, context.facts)
-      : type === 'regtype'
-        ? findType(name)
-        : oidsOf(type, context).get(name.replace(/^"(.*)"$/, '$1'))
+  const name = written.replace(new RegExp(DECORATED), '$1$2')
+  const oid = type === 'regclass' ? findTable(written, context.facts) : oidsOf(type, context).get(name)
   if (oid !== undefined || name === '-') return oid ?? 0
   throw placedError(
     type === 'regclass' ? '42P01' : '42704',
@@ -30,13 +28,16 @@ export function compileOidOfName(type: Type, sql: string, context: Context): str
   if (type !== 'regclass')
     return lookUp(
       [...oidsOf(type, context), ['-', 0] as const].map(([name, oid]) => [quoteString(name), String(oid)]),
-      sql,
+      `regexp_replace(${sql}, '${DECORATED}', '\\1\\2')`,
     )
-  // The name may have a schema, and each part may have quotes.
+  // The name may have a schema and a database, and each part may have quotes.
   const [tables, schemas] = [context.table('names', TABLE_NAMES), context.table('pg_namespace')]
   const names = `SELECT c.oid AS _oid, n.nspname AS _schema, c.relname AS _name FROM ${tables} c JOIN ${schemas} n ON n.oid = c.relnamespace`
   const own = `CASE WHEN _schema = ${quoteString(context.facts.schema)} THEN replace(_name, '"', '') END`
-  const found = `(SELECT min(_oid) FROM (${names}) WHERE replace(${sql}, '"', '') IN (replace(_schema || '.' || _name, '"', ''), ${own}))`
+  const paths = ["''", quoteString(`${context.facts.database}.`)].map(
+    (prefix) => `replace(${prefix} || _schema || '.' || _name, '"', '')`,
+  )
+  const found = `(SELECT min(_oid) FROM (${names}) WHERE replace(${sql}, '"', '') IN (${paths}, ${own}))`
   return fill(
     `${failIf('$1 IS NULL AND $2 IS NOT NULL', '42P01', 'relation does not exist', '$1')}::BIGINT`,
     found,
@@ -57,6 +58,7 @@ export function compileNameOfOid(type: Type, sql: string, context: Context): str
 
 function oidsOf(type: Type, { facts }: Context): ReadonlyMap<string, number> {
   if (type === 'regproc') return PROCEDURES
+  if (type === 'regtype') return TYPE_OIDS
   if (type === 'regnamespace')
     return new Map([['pg_catalog', CATALOG_OID], ...facts.schemas.map((name) => [name, oidOf(name)] as const)])
   return new Map(type === 'regrole' ? [[facts.user, USER_OID]] : [])

@@ -8,14 +8,14 @@ public class WithJdbc {
       DatabaseMetaData meta = connection.getMetaData();
       print("catalogs", meta.getCatalogs(), "TABLE_CAT");
       print("schemas", meta.getSchemas(), "TABLE_SCHEM");
-      print("tables", meta.getTables(null, "autogen", "%", new String[] {"TABLE", "VIEW"}), "TABLE_NAME", "TABLE_TYPE");
-      print("columns", meta.getColumns(null, "autogen", "cpu", "%"), "COLUMN_NAME", "TYPE_NAME", "IS_NULLABLE");
-      print("keys", meta.getPrimaryKeys(null, "autogen", "cpu"), "COLUMN_NAME");
-      print("imported", meta.getImportedKeys(null, "autogen", "cpu"), "FK_NAME");
-      print("indexes", meta.getIndexInfo(null, "autogen", "cpu", false, false), "INDEX_NAME");
-      print("functions", meta.getFunctions(null, "autogen", "%"), "FUNCTION_NAME");
-      print("procedures", meta.getProcedures(null, "autogen", "%"), "PROCEDURE_NAME");
-      print("privileges", meta.getTablePrivileges(null, "autogen", "none"), "PRIVILEGE");
+      print("tables", meta.getTables(null, "public", "%", new String[] {"TABLE", "VIEW"}), "TABLE_NAME", "TABLE_TYPE");
+      print("columns", meta.getColumns(null, "public", "cpu", "%"), "COLUMN_NAME", "TYPE_NAME", "IS_NULLABLE");
+      print("keys", meta.getPrimaryKeys(null, "public", "cpu"), "COLUMN_NAME");
+      print("imported", meta.getImportedKeys(null, "public", "cpu"), "FK_NAME");
+      print("indexes", meta.getIndexInfo(null, "public", "cpu", false, false), "INDEX_NAME");
+      print("functions", meta.getFunctions(null, "public", "%"), "FUNCTION_NAME");
+      print("procedures", meta.getProcedures(null, "public", "%"), "PROCEDURE_NAME");
+      print("privileges", meta.getTablePrivileges(null, "public", "none"), "PRIVILEGE");
       System.out.println("types: " + meta.getTypeInfo().next());
       System.out.println("session: " + connection.getSchema() + " " + connection.getTransactionIsolation() + " " + connection.isValid(0));
 

@@ -17,7 +17,7 @@ public class WithJdbcInZone {
       }
 
       DatabaseMetaData meta = connection.getMetaData();
-      print("columns", meta.getColumns(null, "autogen", "net" + meta.getSearchStringEscape() + "_io", "%"), 3, 4, 6);
+      print("columns", meta.getColumns(null, "public", "net" + meta.getSearchStringEscape() + "_io", "%"), 3, 4, 6);
       System.out.println("keywords: " + meta.getSQLKeywords().contains("ilike"));
     }
   }

@@ -14,12 +14,12 @@ SELECT nspname FROM pg_catalog.pg_namespace WHERE nspname !~ '^pg_' AND nspname 
 SELECT c.relname, CASE c.relkind WHEN 'r' THEN 'table' WHEN 'v' THEN 'view' WHEN 'm' THEN 'materialized view' WHEN 't' THEN 'TOAST table'
   WHEN 'f' THEN 'foreign table' WHEN 'p' THEN 'partitioned table' END AS reltype
 FROM pg_catalog.pg_class c LEFT JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-WHERE pg_catalog.pg_table_is_visible(c.oid) AND n.nspname = 'autogen' AND c.relkind = ANY('{r,v,m,t,f,p}');
+WHERE pg_catalog.pg_table_is_visible(c.oid) AND n.nspname = 'public' AND c.relkind = ANY('{r,v,m,t,f,p}');
 
 SELECT attr.attname, attr.attnum, pg_catalog.col_description(cls.oid, attr.attnum)
 FROM pg_catalog.pg_attribute AS attr INNER JOIN pg_catalog.pg_class AS cls ON attr.attrelid = cls.oid
 INNER JOIN pg_catalog.pg_namespace AS nsp ON nsp.oid = cls.relnamespace
-WHERE attr.attnum > 0 AND NOT attr.attisdropped AND nsp.nspname LIKE 'autogen' AND cls.relname LIKE 'cpu';
+WHERE attr.attnum > 0 AND NOT attr.attisdropped AND nsp.nspname LIKE 'public' AND cls.relname LIKE 'cpu';
 
 WITH fk_unnest AS (SELECT con.conname, 'FOREIGN KEY' AS contype, conrelid, UNNEST(con.conkey) AS conkey, confrelid
     FROM pg_catalog.pg_constraint AS con INNER JOIN pg_catalog.pg_class AS cls ON cls.oid = conrelid WHERE con.contype = 'f'),
@@ -35,4 +35,4 @@ SELECT conname, contype, colnames FROM fkeys UNION ALL SELECT conname, contype, 
 
 SELECT attname, atttypid FROM pg_catalog.pg_class AS cls INNER JOIN pg_catalog.pg_attribute AS attr ON cls.oid = attr.attrelid
 INNER JOIN pg_catalog.pg_type AS typ ON attr.atttypid = typ.oid
-WHERE attr.attnum >= 0 AND cls.oid = '"autogen"."cpu"'::regclass::oid ORDER BY attr.attnum;
+WHERE attr.attnum >= 0 AND cls.oid = '"public"."cpu"'::regclass::oid ORDER BY attr.attnum;

@@ -119,4 +119,4 @@ select pronamespace as schemaId, oid as majorOid, case when prokind != 'a' then 
   pg_catalog.generate_subscripts(proargnames, 1) as position, unnest(proargnames) as name
 from pg_catalog.pg_proc where pronamespace in (:schema) and pg_catalog.array_length(proargnames, 1) > 0 order by schemaId, majorOid;
 
-SELECT t.*, CTID FROM autogen.cpu t LIMIT 501;
+SELECT t.*, CTID FROM public.cpu t LIMIT 501;

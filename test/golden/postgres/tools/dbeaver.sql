@@ -63,4 +63,4 @@ LEFT OUTER JOIN pg_catalog.pg_description d ON d.objoid=p.oid AND d.classoid='pg
 select c.oid,pg_catalog.pg_total_relation_size(c.oid) as total_rel_size,pg_catalog.pg_relation_size(c.oid) as rel_size
 FROM pg_class c WHERE c.relnamespace=:schema;
 
-SELECT c.* FROM autogen.cpu AS c WHERE "time" > '2023-11-14 22:14:00.000 +0000';
+SELECT c.* FROM public.cpu AS c WHERE "time" > '2023-11-14 22:14:00.000 +0000';

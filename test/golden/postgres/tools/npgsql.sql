@@ -38,15 +38,15 @@ where TABLE_SCHEMA not in ('information_schema', 'pg_catalog') order by TABLE_SC
 
 select COLUMN_NAME, ORDINAL_POSITION, IS_NULLABLE,
   case when (data_type like '%unsigned%') then DATA_TYPE || ' unsigned' else DATA_TYPE end as DATA_TYPE
-from INFORMATION_SCHEMA.columns where TABLE_SCHEMA = 'autogen' and TABLE_NAME = 'cpu' order by TABLE_SCHEMA, TABLE_NAME, ORDINAL_POSITION;
+from INFORMATION_SCHEMA.columns where TABLE_SCHEMA = 'public' and TABLE_NAME = 'cpu' order by TABLE_SCHEMA, TABLE_NAME, ORDINAL_POSITION;
 
 select i.CONSTRAINT_SCHEMA || '_' || i.CONSTRAINT_NAME as INDEX_NAME, ii.COLUMN_NAME, ii.ORDINAL_POSITION,
   case when i.CONSTRAINT_TYPE = 'PRIMARY KEY' then 'Y' else 'N' end as PRIMARY_KEY
 from INFORMATION_SCHEMA.table_constraints i inner join INFORMATION_SCHEMA.key_column_usage ii
   on i.CONSTRAINT_SCHEMA = ii.CONSTRAINT_SCHEMA and i.CONSTRAINT_NAME = ii.CONSTRAINT_NAME
-where i.TABLE_SCHEMA = 'autogen' and i.TABLE_NAME = 'cpu' and i.CONSTRAINT_TYPE in ('PRIMARY KEY', 'UNIQUE');
+where i.TABLE_SCHEMA = 'public' and i.TABLE_NAME = 'cpu' and i.CONSTRAINT_TYPE in ('PRIMARY KEY', 'UNIQUE');
 
-select "_"."time", "_"."host", "_"."usage" from "autogen"."cpu" "_"
+select "_"."time", "_"."host", "_"."usage" from "public"."cpu" "_"
 where "_"."time" >= timestamp '2023-11-14 22:14:00' and "_"."host" is not null limit 1000;
 
 SET SESSION AUTHORIZATION DEFAULT; RESET ALL; CLOSE ALL; UNLISTEN *; SELECT pg_advisory_unlock_all(); DISCARD SEQUENCES; DISCARD TEMP;

@@ -94,6 +94,6 @@ WHERE attrelid=:table::oid AND attnum = ANY ((SELECT con.conkey FROM pg_catalog.
   LEFT OUTER JOIN pg_catalog.pg_constraint con ON con.conrelid=rel.oid AND con.contype='p'
   WHERE rel.relkind IN ('r','s','t', 'p') AND rel.oid = :table::oid)::oid[]);
 
-SELECT * FROM autogen.cpu LIMIT 100;
+SELECT * FROM public.cpu LIMIT 100;
 
 SELECT oid, pg_catalog.format_type(oid, NULL) AS typname FROM pg_catalog.pg_type WHERE oid = ANY('{1184,25,20,16,701}') ORDER BY oid;

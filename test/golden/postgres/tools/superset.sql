@@ -8,10 +8,10 @@ SELECT datname FROM pg_database WHERE datistemplate = false;
 
 SELECT nspname FROM pg_namespace WHERE nspname NOT LIKE 'pg_%' ORDER BY nspname;
 
-SELECT c.relname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE n.nspname = 'autogen' AND c.relkind in ('r', 'p');
+SELECT c.relname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE n.nspname = 'public' AND c.relkind in ('r', 'p');
 
 SELECT c.oid FROM pg_catalog.pg_class c LEFT JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-WHERE (n.nspname = 'autogen') AND c.relname = 'cpu' AND c.relkind in ('r', 'v', 'm', 'f', 'p');
+WHERE (n.nspname = 'public') AND c.relname = 'cpu' AND c.relkind in ('r', 'v', 'm', 'f', 'p');
 
 SELECT a.attname, pg_catalog.format_type(a.atttypid, a.atttypmod),
   (SELECT pg_catalog.pg_get_expr(d.adbin, d.adrelid) FROM pg_catalog.pg_attrdef d
@@ -35,15 +35,15 @@ FROM pg_catalog.pg_constraint r, pg_namespace n, pg_class c
 WHERE r.conrelid = :table AND r.contype = 'f' AND c.oid = confrelid AND n.oid = c.relnamespace ORDER BY 1;
 
 SELECT DATE_TRUNC('minute', time) + INTERVAL '5 seconds' * FLOOR(EXTRACT(SECOND FROM time) / 5) AS time, AVG(usage) AS "AVG(usage)"
-FROM autogen.cpu WHERE time >= TO_TIMESTAMP('2023-11-14 00:00:00.000000', 'YYYY-MM-DD HH24:MI:SS.US')
+FROM public.cpu WHERE time >= TO_TIMESTAMP('2023-11-14 00:00:00.000000', 'YYYY-MM-DD HH24:MI:SS.US')
   AND time < TO_TIMESTAMP('2023-11-15 00:00:00.000000', 'YYYY-MM-DD HH24:MI:SS.US')
 GROUP BY DATE_TRUNC('minute', time) + INTERVAL '5 seconds' * FLOOR(EXTRACT(SECOND FROM time) / 5) ORDER BY "AVG(usage)" DESC LIMIT 10000;
 
 SELECT DATE_TRUNC('hour', time) + INTERVAL '10 minutes' * FLOOR(EXTRACT(MINUTE FROM time) / 10) AS __timestamp, COUNT(*) AS count
-FROM autogen.cpu GROUP BY DATE_TRUNC('hour', time) + INTERVAL '10 minutes' * FLOOR(EXTRACT(MINUTE FROM time) / 10) ORDER BY count DESC;
+FROM public.cpu GROUP BY DATE_TRUNC('hour', time) + INTERVAL '10 minutes' * FLOOR(EXTRACT(MINUTE FROM time) / 10) ORDER BY count DESC;
 
-SELECT DATE_TRUNC('quarter', time) AS time, host AS host, sum(n) AS "SUM(n)" FROM autogen.cpu
-JOIN (SELECT host AS host__, count(*) AS mme_inner__ FROM autogen.cpu GROUP BY host ORDER BY mme_inner__ DESC LIMIT 5) AS series_limit ON host = host__
+SELECT DATE_TRUNC('quarter', time) AS time, host AS host, sum(n) AS "SUM(n)" FROM public.cpu
+JOIN (SELECT host AS host__, count(*) AS mme_inner__ FROM public.cpu GROUP BY host ORDER BY mme_inner__ DESC LIMIT 5) AS series_limit ON host = host__
 WHERE time >= TO_DATE('2023-11-14', 'YYYY-MM-DD') GROUP BY DATE_TRUNC('quarter', time), host ORDER BY "SUM(n)" DESC LIMIT 10000;
 
-SELECT (timestamp 'epoch' + n * interval '1 second') AS n FROM autogen.cpu WHERE host ILIKE 'A%' LIMIT 100;
+SELECT (timestamp 'epoch' + n * interval '1 second') AS n FROM public.cpu WHERE host ILIKE 'A%' LIMIT 100;
