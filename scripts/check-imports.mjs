@@ -60,6 +60,7 @@ const LAYERS = {
   // Requests, and inspection.
   requests: ['ports', 'state', 'sql-query', 'views', 'repairs'],
   tasks: ['state', 'upkeep', 'requests'],
+  move: ['ports', 'state', 'upkeep'],
   observe: ['state', 'upkeep', 'replica', 'requests'],
 }
 

@@ -133,6 +133,11 @@ export class HttpClient implements Target {
     return new HttpClient(options, await import('undici'))
   }
 
+  /** Opens another client of this server, with the login of `other`. */
+  withLoginOf(other: HttpClient): Promise<HttpClient> {
+    return HttpClient.open({ ...this.#options, credentials: other.#options.credentials })
+  }
+
   /** Sends all further requests to one node of a cluster, also through a load balancer. Null: the first node that answers. */
   stayWithNode(node: number | null = null): this {
     this.#pin = new NodePin(node)

@@ -15,6 +15,7 @@ import type { FailedCheck } from './domain/safety-checks.js'
 import type { MemoryBudget } from './domain/work/memory-budget.js'
 import type { LinePiece } from './line-protocol/print-lines.js'
 import type { MetadataShortage } from './metadata/metadata-room.js'
+import type { Moves } from './move/moves.js'
 import type { AcceptedDamage } from './mutations/accept-damages.js'
 import type { EngineInsight } from './observe/engine-insight.js'
 import type { ColumnWriteRequest, WriteOutcome, WriteRequest } from './ports/write-request.js'
@@ -143,7 +144,8 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
    */
   freeSeries(): Promise<void>
   /** Of this node. A restore pauses the writes to the databases that it replaces. */
-  readonly pauses: Pick<WritePauses, 'take' | 'list' | 'check' | 'isServerReplaced'>
+  readonly pauses: Pick<WritePauses, 'take' | 'list' | 'check' | 'serverPause'>
+  readonly moves: Pick<Moves, 'report' | 'layout' | 'metadata' | 'take'>
   /** Notes of the last backups, left by the programs that made them. */
   readonly backups: Pick<BackupNotes, 'add' | 'list'>
   /** Rows that are lost or unreadable, until an operator accepts their loss. */

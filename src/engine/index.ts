@@ -177,6 +177,9 @@ export { heirOf, isSameOwner, loginsOf, tokenAsOwner, userAsOwner } from './meta
 export type { Task, TaskDefinition, TaskOwner, TaskRun } from './metadata/tasks.js'
 export { checkTelegrafRoom, type TelegrafConfig } from './metadata/telegraf-configs.js'
 export { findToken, hasAdminLogin, hasToken } from './metadata/tokens.js'
+export type { MoveReport } from './move/describe-move.js'
+export type { PolicyLayout } from './move/move-layout.js'
+export type { MoveStep } from './move/moves.js'
 export { ENGINE_COUNTERS, type EngineStats } from './observe/engine-counters.js'
 export type { DatabaseInsight, EngineInsight, StorageInsight } from './observe/engine-insight.js'
 export type { FileFacts, Inspection, LogFacts } from './observe/inspection.js'
@@ -283,4 +286,4 @@ export {
   splitRecords,
 } from './wal/wal-record.js'
 export { describeUncounted, joinOutcomes } from './write/write-outcomes.js'
-export { describePause, SERVER_PAUSE } from './write/write-pauses.js'
+export { describePause } from './write/write-pauses.js'

@@ -27,12 +27,14 @@ import type { ContinuousRun } from './metadata/continuous-run.js'
 import type { Database, MetaCommand } from './metadata/meta-state.js'
 import type { MetadataShortage } from './metadata/metadata-room.js'
 import type { ShardGroups } from './metadata/shard-groups.js'
+import { catchUpWithAll, Moves } from './move/moves.js'
 import { acceptDamages } from './mutations/accept-damages.js'
 import { MetadataChanges } from './mutations/metadata-changes.js'
 import { RowDeletions } from './mutations/row-deletions.js'
 import { type EngineInsight, LocalInsight } from './observe/engine-insight.js'
 import { raftDirectoryOf } from './ports/agreement.js'
 import type { EngineOptions } from './ports/engine-options.js'
+import type { PauseStep } from './ports/pause-step.js'
 import type { ColumnWriteRequest, WriteOutcome, WriteRequest } from './ports/write-request.js'
 import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import { MemoryGuard } from './query/memory-guard.js'
@@ -73,6 +75,7 @@ import { holdsOfViews } from './views/expiry-hold.js'
 import { explainRollup } from './views/explain-rollup.js'
 import { MaterializedViews } from './views/materialized-views.js'
 import { closedBefore } from './views/rollup-seams.js'
+import { admittingWriter } from './write/admitting-writer.js'
 import { parquetRows } from './write/parquet-rows.js'
 import { SmallWrites } from './write/small-writes.js'
 import type { WritePath } from './write/store-points.js'
@@ -93,6 +96,7 @@ export class LocalEngine implements Engine, WritePath {
   readonly #flusher: Flusher
   readonly #smallWrites = new SmallWrites(this)
   readonly pauses: WritePauses
+  readonly moves: Moves
   readonly proofs: WriteProofs | null
   readonly clickhouse: ClickHouseRows | null
   readonly rows: RowStore
@@ -182,11 +186,14 @@ export class LocalEngine implements Engine, WritePath {
       ...guardWriter(repairParts, this.repairs),
       writeRows: (target, rows, nowNs) => {
         const write = () => this.#confirmed(async () => this.#count(await writeSeriesRows(this, target, rows, nowNs)))
-        // A view can compute its rows again, so a pause need not make it fail.
-        return target.isView ? write() : pauses.admit(target.database, write)
+        // A view can compute its rows again, so the pause of a restore need not make it fail.
+        return target.isView ? pauses.admitChange('view', write) : pauses.admit(target.database, write)
       },
     }
-    this.#writer = recordingDeletes(repairParts, writer)
+    // The target of a move gets its deletes as statements.
+    this.#writer = admittingWriter(recordingDeletes(repairParts, writer), pauses, 'copy')
+    const viewWriter = admittingWriter(writer, pauses, 'view')
+    const pauseWrites = (step: PauseStep) => agreement?.pauseWrites(step) ?? pauses.take(step)
     this.proofs = agreement === undefined ? null : new WriteProofs(state, agreement)
     const lateWrites = new LateWrites(state, this)
     const digests = this.files?.digests ?? null
@@ -231,10 +238,10 @@ export class LocalEngine implements Engine, WritePath {
       state,
       propose: (command) => this.#changes.propose(command),
       // The statistics of statements are for those of clients.
-      query: (request) => runQuery(request, { ...this.#stage(), writer }),
+      query: (request) => runQuery(request, { ...this.#stage(), writer: viewWriter }),
       writeRows: this.#writer.writeRows,
       castToFloats: (...field) => this.#repairStatements.castToFloats(...field),
-      pauseWrites: (step) => agreement?.pauseWrites(step) ?? pauses.take(step),
+      pauseWrites,
       makeDurable,
       writtenCount: () => this.#counts.writtenCount,
     })
@@ -249,6 +256,14 @@ export class LocalEngine implements Engine, WritePath {
       state,
       query: (request) => runQuery(request, { statistics: this.#statistics, ...this.#stage() }),
       saveRun: (run) => this.#saveRun(run),
+    })
+    pauses.finishViews = () => catchUpWithAll(state).then(() => this.views.finish())
+    this.moves = new Moves({
+      state,
+      writer: this.rows.writer,
+      pauseWrites,
+      views: () => this.views.list(),
+      continuousQueries: () => this.continuousQueries.list(),
     })
   }
 
@@ -305,15 +320,18 @@ export class LocalEngine implements Engine, WritePath {
 
   write(request: WriteRequest): Promise<WriteOutcome> {
     const write = () => this.#smallWrites.write(request).then(this.#count)
-    return this.#admit(request.database, () => this.#confirmed(write, request.consistency))
+    return this.#admit(request, () => this.#confirmed(write, request.consistency))
   }
 
   writeColumns(request: ColumnWriteRequest): Promise<WriteOutcome> {
-    return this.#admit(request.database, () => this.#confirmed(() => writeColumns(this, request).then(this.#count)))
+    return this.#admit(request, () => this.#confirmed(() => writeColumns(this, request).then(this.#count)))
   }
 
-  #admit(database: string, write: () => Promise<WriteOutcome>): Promise<WriteOutcome> {
-    return this.#state.reserve.stalls.guard(() => this.pauses.admit(database, write))
+  #admit(
+    { database, isCopy }: WriteRequest | ColumnWriteRequest,
+    write: () => Promise<WriteOutcome>,
+  ): Promise<WriteOutcome> {
+    return this.#state.reserve.stalls.guard(() => this.pauses.admit(database, write, isCopy ? 'copy' : 'client'))
   }
 
   #confirmed(write: () => Promise<WriteOutcome>, consistency?: AskedConsistency): Promise<WriteOutcome> {

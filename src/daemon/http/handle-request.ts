@@ -3,7 +3,7 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { HyperbyteError, hasAdminLogin, isVersion2, SERVER_PAUSE } from '../../engine/index.js'
+import { HyperbyteError, hasAdminLogin, isVersion2 } from '../../engine/index.js'
 import { PAGE_REFUSAL, type PageAccess, pageAccessOf } from '../auth/foreign-pages.js'
 import { type Identity, nameOf } from '../auth/identity.js'
 import { may, SERVER_ACTIONS, type ServerAction } from '../auth/may.js'
@@ -152,9 +152,9 @@ function serveIdentified(context: ServerContext, exchange: Exchange, route: Rout
 async function serveAuthenticated(context: ServerContext, exchange: Exchange, route: Route): Promise<void> {
   const action = typeof route.action === 'string' ? route.action : route.action(exchange, context.settings)
   const identity = await identify(context, exchange, action)
-  // The restore may bring this login back, so its client must keep its points.
-  if (identity.kind === 'refused' && route.kind.endsWith('write') && context.engine.pauses.isServerReplaced)
-    return refuseUnread(exchange, 503, SERVER_PAUSE)
+  // A restore or a move may bring this login, so its client must keep its points.
+  const pause = identity.kind === 'refused' && route.kind.endsWith('write') && context.engine.pauses.serverPause
+  if (pause) return refuseUnread(exchange, 503, pause)
   if (identity.kind === 'refused' || identity.kind === 'unchecked') return refuseLogin(context, exchange, identity)
   exchange.user = nameOf(identity)
   exchange.isToken = identity.kind === 'token'

@@ -7,6 +7,7 @@
 import { ALIASES_PATH } from '../../client/documents/alias-documents.js'
 import { EFFECT_PATH } from '../../client/documents/effect-document.js'
 import { HASHES_PATH } from '../../client/documents/hash-documents.js'
+import { MOVE_PATH } from '../../client/documents/move-documents.js'
 import { SESSION_PATH } from '../../client/documents/session-document.js'
 import { TASKS_PATH } from '../../client/documents/task-documents.js'
 import { TOKENS_PATH } from '../../client/documents/token-documents.js'
@@ -31,6 +32,7 @@ import { serveHealth, serveReady } from './routes/health.js'
 import { refuseInfluxdbBackup } from './routes/influxdb-backups.js'
 import { serveLog } from './routes/log.js'
 import { serveDebugRequests, serveDebugVars, serveMetrics, serveStats } from './routes/monitoring.js'
+import { serveMove } from './routes/move.js'
 import { servePing } from './routes/ping.js'
 import { servePromRead, servePromWrite } from './routes/prometheus.js'
 import { serveQuery } from './routes/query.js'
@@ -281,6 +283,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v1/backups', api('backup', ['GET', 'POST'], serveBackups)],
   ['/api/v1/unfinished-restores', api('admin', ['POST', 'DELETE'], serveUnfinishedRestores)],
   ['/api/v1/write-pauses', api('admin', ['POST', 'PATCH', 'DELETE'], serveWritePauses)],
+  [MOVE_PATH, api('admin', ['GET', 'POST'], serveMove)],
   ['/api/v1/clickhouse/backup', api('backup', ['GET', 'POST'], serveClickHouseBackup)],
   ['/api/v1/clickhouse/shards', api('admin', ['POST'], serveAddShards)],
   ['/api/v1/events', api('monitor', ['GET'], serveEvents)],

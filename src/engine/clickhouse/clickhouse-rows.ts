@@ -57,6 +57,8 @@ const USER_COMMANDS: readonly MetaCommand['kind'][] = [
   'create-telegraf',
   'replace-telegraf',
   'drop-telegraf',
+  'mark-move',
+  'install-metadata',
 ]
 
 const REFUSALS: StoreRefusals = {

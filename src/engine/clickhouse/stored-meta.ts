@@ -6,6 +6,7 @@
 import { HyperbyteError } from '../domain/errors.js'
 import { SharedRounds } from '../domain/work/shared-rounds.js'
 import type { MetaState } from '../metadata/meta-state.js'
+import { OF_NODES } from '../metadata/move-mark.js'
 import { parseJson, printJson } from '../registry/json-with-bigint.js'
 import { encodeBlock, encodeStrings } from './native-format.js'
 import { FIRST_SHARD } from './schema.js'
@@ -19,17 +20,6 @@ export interface MetaHead {
 
 /** An adoption skips so many revisions, so that no save of a former node overtakes it. */
 const ADOPTION_REVISIONS = 2 ** 20
-/** These parts of the metadata describe the log and the disks of the nodes that are lost. An adoption keeps all others. */
-const OF_FORMER_NODES: readonly (keyof MetaState)[] = [
-  'removals',
-  'forgottenIndex',
-  'typeClaims',
-  'shardNumbers',
-  'backups',
-  'level',
-  'restores',
-  'repairs',
-]
 
 export class StoredMeta {
   readonly #servers: Servers
@@ -91,7 +81,7 @@ export class StoredMeta {
     if (row === undefined)
       throw new HyperbyteError('conflict', `${table} in ClickHouse is empty: there is nothing to adopt`)
     const stored = parseJson(row.state) as MetaState
-    const kept = Object.entries(stored).filter(([key]) => !OF_FORMER_NODES.includes(key as keyof MetaState))
+    const kept = Object.entries(stored).filter(([key]) => !OF_NODES.includes(key as keyof MetaState))
     const revision = stored.clickhouse!.revision + ADOPTION_REVISIONS
     const meta = { ...Object.fromEntries(kept), clickhouse: { ...stored.clickhouse!, owner, revision } } as MetaState
     await this.#insert(meta)

@@ -21,6 +21,7 @@ import {
   type Subscription,
   type UserCommand,
 } from './meta-state.js'
+import { checkMove, withMoveCommand } from './move-mark.js'
 import type { RepairCommand } from './repair.js'
 import { repairsAfter, withRepairCommand } from './repair-changes.js'
 import { forgetRemovals, rememberRemoval, rowsForgottenBy } from './row-removals.js'
@@ -38,6 +39,8 @@ import { withPolicyChange, withViewChange } from './view-changes.js'
  * and with its error texts. When the command does not fit the state, this throws `database-not-found` or `conflict`.
  */
 export function applyMetaCommand(before: MetaState, command: MetaCommand): MetaState {
+  const refusal = command.kind === 'create-repair' ? checkMove(before, 'client') : null
+  if (refusal !== null) throw new HyperbyteError('conflict', refusal)
   if (command.kind === 'create-repair' || command.kind === 'advance-repair') return withRepairCommand(before, command)
   const { repairs } = before
   const checked =
@@ -150,6 +153,9 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
       const telegrafs = withTelegrafCommand(before, command)
       return telegrafs.length === 0 ? rest : { telegrafs, ...rest }
     }
+    case 'mark-move':
+    case 'install-metadata':
+      return withMoveCommand(state, command)
     case 'set-up':
       requireSetupAllowed(state)
       return stepsOfSetup(command).reduce(withCommand, state)

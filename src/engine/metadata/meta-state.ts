@@ -76,7 +76,7 @@ export interface ContinuousQuery {
   readonly name: string
   /** The whole CREATE statement in canonical form, as SHOW CONTINUOUS QUERIES prints it. */
   readonly text: string
-  /** Only in a cluster. Absent: it never ran. */
+  /** In a cluster, and after a move. Absent: it never ran. */
   readonly run?: ContinuousRun
 }
 
@@ -167,7 +167,26 @@ export interface MetaState extends VersionState {
   readonly tasks?: readonly Task[]
   /** Absent: none. */
   readonly telegrafs?: readonly TelegrafConfig[]
+  /** Present while the server is the source or the target of a move. */
+  readonly move?: MoveMark
 }
+
+/** See move-mark.ts. */
+export type MovePhase = 'paused' | 'retired' | 'filling' | 'installed'
+
+export interface MoveMark {
+  /** Random. The state directory of the command has it too. */
+  readonly id: string
+  readonly phase: MovePhase
+  /** The address of the other server, for messages. */
+  readonly peer: string
+}
+
+export type MoveCommand =
+  /** Null removes the mark of this move. */
+  | { readonly kind: 'mark-move'; readonly id: string; readonly mark: MoveMark | null }
+  /** Replaces all metadata but the server's own. The policies must exist already. */
+  | { readonly kind: 'install-metadata'; readonly id: string; readonly meta: MetaState }
 
 /** The level of a cluster before its first `raise-level`. */
 export const FIRST_LEVEL = 3
@@ -181,6 +200,8 @@ export const RESTORING_LEVEL = 11
 export const FREED_TYPES_LEVEL = 11
 /** From this level on, a task keeps 100 runs instead of 10. */
 export const KEPT_RUNS_LEVEL = 11
+/** From this level on, all nodes obey the mark of a move. */
+export const MOVE_LEVEL = 11
 
 /** A JWT may be this much older than its user, because another machine's clock dates it. */
 export const JWT_TOLERANCE_MS = 300_000
@@ -258,6 +279,7 @@ type Change =
   | TelegrafCommand
   | RepairCommand
   | BucketCommand
+  | MoveCommand
   | SetUp
   | TokenCommand
   | UserCommand

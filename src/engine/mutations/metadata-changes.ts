@@ -15,7 +15,6 @@ import { ALL_TIME } from '../domain/time-range.js'
 import { applyAgreedCommand, applyMetaCommand } from '../metadata/apply-meta-command.js'
 import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
-import { COPIES_DATABASE } from '../metadata/repair.js'
 import { keepShardDurations } from '../metadata/shard-durations.js'
 import { hasClosedRollups } from '../metadata/view-changes.js'
 import type { Feature } from '../registry/directory-format.js'
@@ -78,8 +77,7 @@ export class MetadataChanges {
   /** At a start: takes the first metadata of a row store that has some of its own. `feature` names that store. */
   async begin(meta: MetaState, feature: Feature): Promise<void> {
     const { registry } = this.#state
-    await registry.apply([{ kind: 'set-meta', state: meta }, await registry.withFeature(feature)])
-    if (hasClosedRollups(meta)) await registry.apply([await registry.withFeature('closed-rollups')])
+    await registry.apply([{ kind: 'set-meta', state: meta }, await registry.withFeature(feature, ...featuresOf(meta))])
     this.#state.meta = meta
     for (const name of meta.databases.keys()) this.#state.addRuntime(name)
   }
@@ -152,7 +150,8 @@ export class MetadataChanges {
   }
 
   async #batchOf(state: MetaState, note: MetadataNote): Promise<MetaChange[]> {
-    const features = hasClosedRollups(state) ? [await this.#state.registry.withFeature('closed-rollups')] : []
+    const needed = featuresOf(state)
+    const features = needed.length === 0 ? [] : [await this.#state.registry.withFeature(...needed)]
     const applied: MetaChange[] = note.index === undefined ? [] : [{ kind: 'set-applied', index: note.index }]
     return [{ kind: 'set-meta', state }, ...features, ...applied, ...this.#state.redo.outboxOf(note)]
   }
@@ -185,8 +184,8 @@ export class MetadataChanges {
     const noting = this.#state.redo.logChange(note)
     if (command.kind === 'drop-view') this.#state.changedBuckets.forgetDropped()
     if (command.kind === 'create-database' || command.kind === 'set-up') this.#state.addRuntime(command.name)
-    if (command.kind === 'create-repair' && !this.#state.runtimes.has(COPIES_DATABASE))
-      this.#state.addRuntime(COPIES_DATABASE)
+    if (command.kind === 'create-repair' || command.kind === 'install-metadata')
+      for (const name of state.databases.keys()) if (!this.#state.runtimes.has(name)) this.#state.addRuntime(name)
     this.onChange()
     try {
       if (command.kind === 'drop-database') await this.#dropDatabase(command.name)
@@ -328,4 +327,10 @@ export class MetadataChanges {
   #append(record: DropRecord): Promise<bigint> {
     return this.#state.wal.append(encodeRecord(record, NO_SERIES))
   }
+}
+
+/** What a program must know to obey this metadata. */
+function featuresOf(meta: MetaState): Feature[] {
+  const features: Feature[] = hasClosedRollups(meta) ? ['closed-rollups'] : []
+  return meta.move === undefined ? features : [...features, 'moves']
 }

@@ -1,6 +1,7 @@
 /** The steps of a pause of writes, as they travel between nodes. write/write-pauses.ts takes them. */
 
 import type { TableName } from '../domain/table-name.js'
+import type { MovePhase } from '../metadata/meta-state.js'
 
 /** The times are decimal nanoseconds, and the end is exclusive. */
 export interface PausedSlice extends TableName {
@@ -20,4 +21,8 @@ export interface PauseScope {
 export type PauseStep = { readonly id: string; readonly sparesAbsent?: boolean } & (
   | ({ readonly kind: 'begin' } & PauseScope)
   | { readonly kind: 'renew' | 'end' }
+  /** Of a move: waits until the node is in this phase, and its earlier changes have ended. */
+  | { readonly kind: 'settle'; readonly phase: MovePhase }
+  /** Of a move: waits until the views have computed all changes that the node knows of. */
+  | { readonly kind: 'finish-views' }
 )

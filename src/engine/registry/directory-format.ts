@@ -21,6 +21,8 @@ const FEATURES = [
   'shared-files',
   /** The metadata has, or once had, a closed rollup. A program without this feature would compute it. */
   'closed-rollups',
+  /** The metadata has had the mark of a move. */
+  'moves',
 ] as const
 
 /** What this program may store in any directory. Its first change lists them all, which locks out the programs that lack one. */

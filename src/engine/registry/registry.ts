@@ -201,8 +201,8 @@ export class Registry {
   }
 
   /** Returns the change that adds the feature. */
-  async withFeature(feature: Feature): Promise<MetaChange> {
-    return { kind: 'set-features', features: [...new Set([...(await this.features()), feature])] }
+  async withFeature(...added: readonly Feature[]): Promise<MetaChange> {
+    return { kind: 'set-features', features: [...new Set([...(await this.features()), ...added])] }
   }
 
   /** Locks out the programs that would misread what this one stores. Each `apply` does that too. */

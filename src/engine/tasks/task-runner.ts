@@ -48,7 +48,8 @@ export class TaskRunner {
 
   /** Resolves when the runs have started. The signal of the context ends them. */
   async startDue(context: TaskContext): Promise<void> {
-    if (this.#parts.state.meta.tasks !== undefined || this.#scheduler !== null) (await this.#load()).startDue(context)
+    const { tasks, move } = this.#parts.state.meta
+    if (move === undefined && (tasks !== undefined || this.#scheduler !== null)) (await this.#load()).startDue(context)
   }
 
   /** Resolves when no run of `startDue` is under way. */

@@ -73,7 +73,7 @@ export class ContinuousQueries {
     if (this.#state.options.agreement?.isLeader === false) return
     await this.#forgetDropped()
     for (const query of this.list()) {
-      if (signal.aborted) return
+      if (signal.aborted || this.#state.meta.move !== undefined) return
       await this.#runIfDue(query, nowNs, signal)
     }
   }
@@ -249,8 +249,10 @@ export class ContinuousQueries {
   }
 
   #runOf(database: string, { name, text, run: agreed }: ContinuousQuery): ContinuousRun | null {
-    const run = agreed ?? this.#runs.get(keyOf(database, name))
-    return run?.text === text ? run : null
+    const own = this.#runs.get(keyOf(database, name))
+    // A single node has a run in its metadata only from before a move or an adoption.
+    const runs = this.#state.options.agreement === undefined ? [own, agreed] : [agreed ?? own]
+    return runs.find((run) => run?.text === text) ?? null
   }
 }
 

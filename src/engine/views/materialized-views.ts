@@ -17,6 +17,7 @@ import { formatTime } from '../influxql/print-expr.js'
 import { addBuckets, type BucketList, bucketListOf, EACH_MEASUREMENT, NO_BUCKETS } from '../metadata/bucket-list.js'
 import { keptInEachGroup, keptTimes } from '../metadata/kept-list.js'
 import { NOTHING_MISSING } from '../metadata/materialized-view.js'
+import { checkMove } from '../metadata/move-mark.js'
 import { changesPolicy, isRunning } from '../metadata/repair.js'
 import { isBeingRepaired, repairsOf } from '../metadata/repair-changes.js'
 import { bucketCount } from '../query/operators/window.js'
@@ -38,6 +39,8 @@ const TURN_MS = 1000
 const POLL_MS = 50
 /** Less than the default timeout of a query. */
 const CREATE_WAIT_MS = 20_000
+/** Less than the time for which a node waits for another one's response. */
+const FINISH_WAIT_MS = 4000
 /** A floor that has to stay in the future takes queries each time. */
 const REWIND_RETRY_MS = 5000
 /** While late rows keep coming, their buckets wait for so many turns. Otherwise each turn would compute them again. */
@@ -119,6 +122,19 @@ export class MaterializedViews {
     return !isWaiting
   }
 
+  /** Computes the buckets that wait, for a move. Throws `conflict` when that needs longer. It passes over a view that fails. */
+  async finish(): Promise<void> {
+    const { monotonicMs } = this.#parts.state.options
+    const endMs = monotonicMs() + FINISH_WAIT_MS
+    for (const { database, name } of this.list()) {
+      await this.#runWhile(database, name, new AbortController().signal, (view) => {
+        if (this.#statusOf(view).waitingCount === 0) return false
+        if (monotonicMs() < endMs) return true
+        throw new HyperbyteError('conflict', `the view ${name} of ${database} is still computing`)
+      })
+    }
+  }
+
   /** Runs turns for a statement that waits. It ends early when the view is gone or fails. */
   async #runWhile(
     database: string,
@@ -150,7 +166,8 @@ export class MaterializedViews {
   }
 
   async #runTurn(signal: AbortSignal): Promise<boolean> {
-    const { changedBuckets, options } = this.#parts.state
+    const { changedBuckets, options, meta } = this.#parts.state
+    if (checkMove(meta, 'view') !== null) return false
     const clientCount = (): number => this.#parts.writtenCount() - this.#writtenCount
     const countBefore = clientCount()
     const startMs = options.monotonicMs()

@@ -40,3 +40,8 @@ export async function* splitChanges(pieces: AsyncIterable<string> | Iterable<str
   const hint = 'run both commands again; they continue from the position in --state'
   throw new ClientError('rejected', 'the input ends in the middle of a change', { hint })
 }
+
+/** Returns the start of a line or of a series key. `decodeSeriesKey` removes the escapes. */
+export function escapedMeasurementOf(line: string): string {
+  return /^(?:\\.|[^, ])*/s.exec(line)![0]
+}

@@ -6,10 +6,10 @@ import { quoteName } from '../../engine/client.js'
 import { compileRegex, decodeSeriesKey } from '../../engine/index.js'
 import { listViews, parseView, type View } from '../backfill/list-views.js'
 import { retryUntilAvailable } from '../retry.js'
+import { escapedMeasurementOf } from './split-changes.js'
 
 /** A view may be created while the copy follows. */
 const REFRESH_MS = 10_000
-const MEASUREMENT = /^(?:\\.|[^, ])*/s
 
 export class ViewGuard {
   readonly #target: Target
@@ -25,7 +25,7 @@ export class ViewGuard {
   async check(database: string, policy: string, lines: readonly string[]): Promise<void> {
     const views = (await this.#viewsOf(database)).filter(({ targetPolicy }) => targetPolicy === policy)
     if (views.length === 0) return
-    for (const key of new Set(lines.map((line) => MEASUREMENT.exec(line)![0]))) {
+    for (const key of new Set(lines.map(escapedMeasurementOf))) {
       const { measurement } = decodeSeriesKey(Buffer.from(key))
       const view = views.find((each) => writesMeasurement(each, measurement))
       if (view !== undefined) throw conflict(database, view, `${policy}.${measurement}`)

@@ -90,7 +90,8 @@ function settleMetadata(
   const { manifest, end, laterRecords } = plan
   const isAll = manifest.selection === null && options.selection === null
   const isWhole = isAll && hasAllFiles && !options.isStage && (laterRecords === null || end.hasNotes)
-  const settled = isWhole && laterRecords === null ? meta : endRepairs(meta, isWhole)
+  // The mark of a move belongs to the server that was backed up.
+  const { move: _, ...settled } = isWhole && laterRecords === null ? meta : endRepairs(meta, isWhole)
   const restore: PastRestore = {
     id: randomBytes(16).toString('hex'),
     time: new Date().toISOString(),

@@ -16,7 +16,7 @@ const FAILURES_MAX = 8
 const FAILURE_WAIT_MS = 1000
 
 export interface SliceReaderOptions {
-  readonly work: WorkList
+  readonly work: Pick<WorkList, 'take' | 'split'>
   readonly tableOf: (slice: Slice) => Omit<Reading, 'range' | 'signal'>
   readonly warn: (message: string) => void
   readonly signal: AbortSignal

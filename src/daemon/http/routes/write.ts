@@ -11,7 +11,6 @@ import {
   HyperbyteError,
   isVersion2,
   type MetaState,
-  SERVER_PAUSE,
   type WriteFormat,
   type WriteOutcome,
 } from '../../../engine/index.js'
@@ -121,7 +120,7 @@ function refusalOfPause({ pauses }: Engine, readIn: (meta: MetaState) => TargetO
     if (before.kind === 'target' && databases.includes(before.target.database))
       return refuse(503, describePause(before.target.database))
   }
-  return pauses.isServerReplaced ? refuse(503, SERVER_PAUSE) : null
+  return pauses.serverPause === null ? null : refuse(503, pauses.serverPause)
 }
 
 /** A malformed request is refused at once. The engine catches up by itself for a missing policy, but knows no mappings. */

@@ -1,0 +1,118 @@
+/** Connects `hyperbyte move` to its two servers and its state directory, asks before a new move, and words the outcome. */
+
+import type { HttpClient } from '../../client/http-client.js'
+import { countedWithCommas } from '../../client/text/format-counted.js'
+import { formatSeconds } from '../../client/text/format-number.js'
+import { StateDirectory } from '../../operations/backfill/state-directory.js'
+import { abortMove } from '../../operations/move/abort-move.js'
+import { checkMove, type Reports } from '../../operations/move/check-move.js'
+import { MoveRecord } from '../../operations/move/move-record.js'
+import { readDocument } from '../../operations/move/move-server.js'
+import { runMove, withEitherLogin } from '../../operations/move/run-move.js'
+import { type LockedRun, runLocked, type Surroundings } from '../backfill/run-locked.js'
+import { confirmDestruction } from '../confirm-destruction.js'
+import { OperationError } from '../failure/operation-error.js'
+import type { ServerFlagValues } from '../flags/connection-flags.js'
+import { type SourceFlagValues, withSource } from '../flags/source-flags.js'
+import { withClient } from '../open-client.js'
+import type { OperationSummary } from '../operation-summary.js'
+import { resumeCommand } from '../resume-command.js'
+import { talk } from '../talk/talk.js'
+import { describePlan, describeRest } from './describe-move.js'
+
+export type MoveFlagValues = ServerFlagValues &
+  SourceFlagValues &
+  LockedRun['flags'] &
+  Readonly<Record<'cut-over' | 'abort' | 'force' | 'dry-run' | 'yes', boolean>> & {
+    readonly source: string
+    readonly state: string
+    readonly 'max-pause': number
+  }
+
+type Clients = Record<'source' | 'target' | 'heir', HttpClient>
+
+const SCHEMA = 'hyperbyte.move/1'
+
+export function runMoveCommand(flags: MoveFlagValues): Promise<OperationSummary> {
+  const resume = () => resumeCommand(process.argv.slice(2))
+  return withSource(flags.source, { ...flags, 'read-consistency': 'one' }, (source) =>
+    withClient({ ...flags, 'read-consistency': 'quorum' }, async (target) => {
+      const heir = await target.withLoginOf(source)
+      const clients = { source, target: target.stayWithNode(), heir }
+      const run = (around: Surroundings) => (flags.abort ? abort(clients, flags, around) : move(clients, flags, around))
+      return await runLocked({ state: new StateDirectory(flags.state), flags, resume }, run).finally(() => heir.close())
+    }),
+  )
+}
+
+async function move(clients: Clients, flags: MoveFlagValues, { reporter, signal }: Surroundings) {
+  const { source, target, heir } = clients
+  const saved = MoveRecord.read(flags.state)
+  source.stayWithNode(saved?.facts.node)
+  await requireSameVersion(clients)
+  const readReport = (client: HttpClient) => readDocument(client, 'report', signal)
+  const isCopying = saved === null || saved.facts.stage === 'copying'
+  const reports: Reports = {
+    source: await readReport(source),
+    target: await (isCopying ? readReport(target) : withEitherLogin([heir, target], readReport)),
+  }
+  checkMove(reports, saved?.facts ?? null)
+  if (saved === null || flags['dry-run']) {
+    await checkNewMove(source, reports)
+    for (const line of describePlan(reports.source)) talk.surprise(line)
+    if (flags['dry-run']) return summarise('planned', [], { views: reports.source.views })
+    await confirmDestruction(`move ${source.name} to ${target.name}`, flags.yes)
+  }
+  const instances = { source: reports.source.instance, target: reports.target.instance }
+  const record = saved ?? MoveRecord.begin(flags.state, { instances, node: source.node })
+  const pauseMsMax = flags['cut-over'] ? flags['max-pause'] : null
+  const pauseMs = await runMove({ ...clients, record, reports, pauseMsMax, progress: reporter, signal })
+  const { stage, provedCount } = record.facts
+  const proof = `${countedWithCommas(provedCount, 'point')} compared equal`
+  if (stage === 'copying') {
+    const next = resumeCommand(process.argv.slice(2), { add: ['--cut-over'] })
+    const lines = [`The target is up to date: ${proof}. The source still serves.`, `To finish, run: ${next}`]
+    return summarise('copied', lines, { proved_points: provedCount })
+  }
+  const pause = pauseMs === null ? '' : ` Writers were refused for ${formatSeconds(pauseMs / 1000)}.`
+  const lines = [`Moved: ${proof}, and so did the metadata.${pause}`, ...describeRest(reports.source, target.name)]
+  const details = { proved_points: provedCount, pause_ms: pauseMs && Math.round(pauseMs), views: reports.source.views }
+  return summarise('moved', lines, details)
+}
+
+async function requireSameVersion({ source, target }: Clients): Promise<void> {
+  const [from, to] = await Promise.all([source.ping(), target.ping()])
+  const foreign = [from, to].find(({ isHyperbyte }) => !isHyperbyte)
+  if (foreign !== undefined) {
+    const hint = 'copy the data of an InfluxDB with hyperbyte backfill run'
+    throw new OperationError(`${foreign.host} is no HyperbyteDB`, { exit: 'usage', hint })
+  }
+  if (from.version === to.version) return
+  const text = `the source has version ${from.version}, and the target ${to.version}`
+  throw new OperationError(text, { exit: 'conflict', hint: 'upgrade both to the same release' })
+}
+
+async function checkNewMove(source: HttpClient, { target }: Reports): Promise<void> {
+  if (!target.hasClickHouse) {
+    const hint =
+      'start it with --storage clickhouse; between servers on Parquet, restore a backup, which keeps all views'
+    throw new OperationError('the target does not keep its rows in ClickHouse', { exit: 'conflict', hint })
+  }
+  // Its refusal names the setting that turns the feed on.
+  await source.getText('/api/v1/changes', { search: { from: 'now' } })
+}
+
+async function abort(clients: Clients, flags: MoveFlagValues, { signal }: Surroundings) {
+  const record = MoveRecord.read(flags.state)
+  await confirmDestruction(`give up the move, and delete the copy on ${clients.target.name}`, flags.yes)
+  const left = await abortMove({ ...clients, record, isForced: flags.force, signal })
+  const target =
+    left === null
+      ? 'The target is empty.'
+      : `The target is not empty: ${left}. For another move, start it with a new data directory and a new clickhouse.database.`
+  return summarise('aborted', ['The source takes changes.', target], { target_empty: left === null })
+}
+
+function summarise(outcome: string, lines: readonly string[], details: object): OperationSummary {
+  return { lines, document: { schema: SCHEMA, outcome, ...details }, exitCode: 0 }
+}

@@ -1,0 +1,17 @@
+/** What `hyperbyte move` reads from its two servers. Both have the command's version, so these are no stable interface. */
+
+import type { MetaState, MoveReport, PolicyLayout } from '../../engine/index.js'
+
+export const MOVE_PATH = '/api/v1/move'
+
+export interface ServerReport extends MoveReport {
+  /** When clients need a login. */
+  readonly logins: 'always' | 'never' | 'on-version-2'
+}
+
+/** By the parameter `part`. */
+export interface MoveDocuments {
+  readonly report: ServerReport
+  readonly layout: readonly PolicyLayout[]
+  readonly metadata: MetaState
+}

@@ -1,0 +1,51 @@
+/** `/api/v1/move`: GET returns one of the documents that `hyperbyte move` reads, and POST takes one of its steps. */
+
+import type { MoveDocuments } from '../../../client/documents/move-documents.js'
+import { HyperbyteError, type MoveStep, parseJson, printJson } from '../../../engine/index.js'
+import type { Exchange } from '../exchange.js'
+import { readQueryBody } from '../read-query-body.js'
+import type { ServerContext } from '../server-context.js'
+import { logChangeByRoute } from '../statement-log.js'
+
+/** One step has all metadata. `http.max-body-size` applies too. */
+const STEP_BYTES_MAX = 64 * 2 ** 20
+
+const DOCUMENTS: { readonly [Part in keyof MoveDocuments]: (context: ServerContext) => MoveDocuments[Part] } = {
+  report: ({ engine, settings: { isAuthEnabled, isAuthByVersion } }) => ({
+    ...engine.moves.report(),
+    logins: isAuthEnabled ? 'always' : isAuthByVersion ? 'on-version-2' : 'never',
+  }),
+  layout: ({ engine }) => engine.moves.layout(),
+  metadata: ({ engine }) => engine.moves.metadata(),
+}
+
+export async function serveMove(context: ServerContext, exchange: Exchange): Promise<void> {
+  const body = await readQueryBody(context, exchange, STEP_BYTES_MAX)
+  if (body === null) return
+  const doubt = await context.settings.cluster?.learnNames()
+  if (doubt) throw new HyperbyteError('unavailable', doubt)
+  if (exchange.req.method === 'POST') {
+    const step = parseStep(body)
+    if (step.kind !== 'lay-out') logChangeByRoute(context, exchange)
+    await context.engine.moves.take(step)
+    return exchange.noContent()
+  }
+  const part = exchange.param('part')
+  if (!Object.hasOwn(DOCUMENTS, part)) throw new HyperbyteError('invalid', 'part must be report, layout or metadata')
+  const document = DOCUMENTS[part as keyof MoveDocuments](context)
+  exchange.body(200, 'application/json', printJson(document), 'Cache-Control', 'no-store')
+}
+
+function parseStep(body: Uint8Array): MoveStep {
+  try {
+    const step = parseJson(new TextDecoder().decode(body)) as MoveStep
+    const isWhole =
+      step.kind === 'install'
+        ? step.meta.databases instanceof Map && step.meta.users instanceof Map
+        : step.kind !== 'lay-out' || Array.isArray(step.layout)
+    if (isWhole && typeof step.id === 'string' && typeof step.peer === 'string') return step
+  } catch {
+    // The parser's message would quote the body.
+  }
+  throw new HyperbyteError('invalid', 'the body must be a step of hyperbyte move')
+}

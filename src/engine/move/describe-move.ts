@@ -1,0 +1,83 @@
+/** Tells `hyperbyte move` what a server has, what will be different after a move, and what stands in the way of a cut-over. */
+
+import { ALL_TIME } from '../domain/time-range.js'
+import { isVersion2 } from '../metadata/buckets/bucket-state.js'
+import type { ViewDefinition } from '../metadata/materialized-view.js'
+import type { MoveMark } from '../metadata/meta-state.js'
+import { isRunning } from '../metadata/repair.js'
+import { repairsOf } from '../metadata/repair-changes.js'
+import type { ViewStatus } from '../query/show/show-views.js'
+import { type Continuation, continueView } from '../query/views/continue-view.js'
+import type { Metadata } from '../state/engine-metadata.js'
+import { movedDatabases } from './move-layout.js'
+
+export interface MoveReport {
+  readonly instance: string
+  readonly mark: MoveMark | null
+  readonly hasClickHouse: boolean
+  readonly isVersion2: boolean
+  readonly counts: Readonly<Record<'database' | 'user' | 'token' | 'task' | 'continuous query', number>>
+  readonly views: readonly MovedView[]
+  /** Each is a sentence that says what to do. */
+  readonly obstacles: readonly string[]
+}
+
+export interface MovedView extends Pick<ViewDefinition, 'name' | 'sourcePolicy' | 'targetPolicy'> {
+  readonly database: string
+  /** Null for a rollup, which is closed instead. */
+  readonly continuation: Continuation | null
+}
+
+/** With more waiting buckets, a view would keep the writers of a cut-over waiting. */
+const WAITING_COUNT_MAX = 1000
+
+export function describeMove(state: Metadata, statuses: readonly ViewStatus[]): MoveReport {
+  const { meta } = state
+  const databases = [...movedDatabases(meta).values()]
+  return {
+    instance: state.instanceId,
+    mark: meta.move ?? null,
+    hasClickHouse: meta.clickhouse !== undefined,
+    isVersion2: isVersion2(meta),
+    counts: {
+      database: databases.length,
+      user: meta.users.size,
+      token: meta.tokens?.length ?? 0,
+      task: meta.tasks?.length ?? 0,
+      'continuous query': databases.reduce((sum, each) => sum + (each.continuousQueries?.length ?? 0), 0),
+    },
+    views: databases.flatMap(({ name, views = [] }) => views.map((view) => describeView(state, name, view.definition))),
+    obstacles: findObstacles(state, statuses),
+  }
+}
+
+export function findObstacles({ meta }: Metadata, statuses: readonly ViewStatus[]): string[] {
+  const repairs = repairsOf(meta).filter(isRunning)
+  const restored = [...meta.databases.values()].filter(({ isRestoring }) => isRestoring)
+  return [
+    ...repairs.map(({ id }) => `repair ${id} is running; wait for it, or end it with STOP REPAIR ${id}`),
+    ...restored.map(({ name }) => `the restore of ${name} has not finished; finish it, or drop the database`),
+    ...statuses.flatMap(({ database, name, error, waitingCount }) => {
+      if (error !== null) return `the view ${name} of ${database} fails; mend it, or drop it: ${error}`
+      if (waitingCount <= WAITING_COUNT_MAX) return []
+      return `the view ${name} of ${database} has ${waitingCount} buckets to compute; wait for it`
+    }),
+  ]
+}
+
+function describeView(state: Metadata, database: string, definition: ViewDefinition): MovedView {
+  const { name, sourcePolicy, targetPolicy, rollup } = definition
+  const typesIn = (retentionPolicy: string) =>
+    new Map(
+      state
+        .measurementsOf(database, retentionPolicy)
+        .map((measurement) => [measurement, state.fieldTypes({ database, retentionPolicy, measurement }, ALL_TIME)]),
+    )
+  const continuation = rollup
+    ? null
+    : continueView(state.database(database)!, definition, {
+        source: typesIn(sourcePolicy),
+        target: typesIn(targetPolicy),
+      })
+  return { database, name, sourcePolicy, targetPolicy, continuation }
+}

@@ -1,0 +1,126 @@
+/**
+ * A server's part in `hyperbyte move`, as its source or its target. `metadata/move-mark.ts` has the phases, `write/write-pauses.ts`
+ * refuses changes according to them, and `operations/move` copies the points and takes these steps. Each step may be repeated.
+ */
+
+import { HyperbyteError } from '../domain/errors.js'
+import { closeViews } from '../metadata/close-views.js'
+import { type MetaState, MOVE_LEVEL, type MovePhase } from '../metadata/meta-state.js'
+import { mapDatabases, portableMetadata, requirePhase } from '../metadata/move-mark.js'
+import type { PauseStep } from '../ports/pause-step.js'
+import type { ViewStatus } from '../query/show/show-views.js'
+import type { Metadata } from '../state/engine-metadata.js'
+import type { RowStore } from '../state/row-store.js'
+import type { ContinuousQueryInfo } from '../upkeep/continuous-queries.js'
+import { describeMove, findObstacles, type MoveReport } from './describe-move.js'
+import { movedDatabases, type PolicyLayout, readLayout, takeLayout } from './move-layout.js'
+
+/** `peer` is the address of the other server. */
+export type MoveStep = {
+  readonly id: string
+  readonly peer: string
+} /** On the source. It resolves when no node has a client's change under way. */ & (
+  | { readonly kind: 'pause' }
+  /** On the source, after `pause`. It resolves when the views are up to date, and this node has all rows for good. */
+  | { readonly kind: 'retire' }
+  /** On the target, in this order. */
+  | { readonly kind: 'begin' }
+  | { readonly kind: 'lay-out'; readonly layout: readonly PolicyLayout[] }
+  | { readonly kind: 'install'; readonly meta: MetaState }
+  /** Removes the mark, so that the server takes changes again. */
+  | { readonly kind: 'release' }
+)
+
+export interface MoveParts {
+  readonly state: Metadata
+  /** No mark holds this one back. */
+  readonly writer: RowStore['writer']
+  readonly pauseWrites: (step: PauseStep) => Promise<void>
+  readonly views: () => readonly ViewStatus[]
+  readonly continuousQueries: () => readonly ContinuousQueryInfo[]
+}
+
+const PURPOSE = 'a move'
+
+export class Moves {
+  readonly #parts: MoveParts
+
+  constructor(parts: MoveParts) {
+    this.#parts = parts
+  }
+
+  report(): MoveReport {
+    return describeMove(this.#parts.state, this.#parts.views())
+  }
+
+  layout(): PolicyLayout[] {
+    return readLayout(this.#parts.state)
+  }
+
+  /** The metadata as the target must have it. Throws `conflict` while it can still change. */
+  metadata(): MetaState {
+    const { state, views, continuousQueries } = this.#parts
+    requirePhase(state.meta, ['retired', 'installed'])
+    // A single node keeps the runs of its continuous queries apart.
+    const queries = Map.groupBy(continuousQueries(), ({ database }) => database)
+    const databases = mapDatabases({ ...state.meta, databases: movedDatabases(state.meta) }, (database) => {
+      const own = queries.get(database.name)?.map(({ name, text, run }) => ({ name, text, ...(run && { run }) }))
+      return own === undefined ? database : { ...database, continuousQueries: own }
+    })
+    return portableMetadata(closeViews({ ...state.meta, databases }, state.options.nowNs(), views()))
+  }
+
+  /** Throws `conflict` in the wrong phase or while a node is away, and `unsupported`. */
+  async take(step: MoveStep): Promise<void> {
+    const { state, writer } = this.#parts
+    if (!state.hasLevel(MOVE_LEVEL))
+      throw new HyperbyteError('unsupported', 'a move needs all nodes of the cluster upgraded to this release')
+    switch (step.kind) {
+      case 'pause':
+        return await this.#enter('paused', step)
+      case 'retire':
+        return await this.#retire(step)
+      case 'begin':
+        return await this.#enter('filling', step)
+      case 'lay-out':
+        requirePhase(state.meta, ['filling'])
+        // That also waits for the writes of a killed run, which could otherwise overwrite proved points.
+        await this.#enter('filling', step)
+        await state.options.agreement?.catchUp('confirmed-rows', PURPOSE)
+        return await takeLayout(state, writer, step.layout)
+      case 'install':
+        return await writer.applyMeta({ kind: 'install-metadata', id: step.id, meta: step.meta })
+      case 'release':
+        return await writer.applyMeta({ kind: 'mark-move', id: step.id, mark: null })
+      default:
+        throw new HyperbyteError('invalid', 'this is no step of a move')
+    }
+  }
+
+  async #retire(step: MoveStep): Promise<void> {
+    const { state, pauseWrites, views } = this.#parts
+    requirePhase(state.meta, ['paused', 'retired'])
+    if (state.meta.move!.phase === 'paused') {
+      await pauseWrites({ kind: 'finish-views', id: step.id })
+      const [obstacle] = findObstacles(state, views())
+      if (obstacle !== undefined) throw new HyperbyteError('conflict', obstacle)
+    }
+    await this.#enter('retired', step)
+    await catchUpWithAll(state)
+  }
+
+  /** Resolves when the changes that the nodes have admitted before the phase have ended. */
+  async #enter(phase: MovePhase, { id, peer }: MoveStep): Promise<void> {
+    const { state, writer, pauseWrites } = this.#parts
+    const { move } = state.meta
+    if (move?.id !== id || move.phase !== phase)
+      await writer.applyMeta({ kind: 'mark-move', id, mark: { id, phase, peer } })
+    await pauseWrites({ kind: 'settle', id, phase, sparesAbsent: phase === 'filling' })
+  }
+}
+
+/** A node that is silent may have points that it alone has acknowledged. Throws `conflict`. */
+export async function catchUpWithAll({ options }: Metadata): Promise<void> {
+  const [silent] = (await options.agreement?.catchUp('all-rows', PURPOSE)) ?? []
+  if (silent !== undefined) throw new HyperbyteError('conflict', `node ${silent} does not answer`)
+}

@@ -1,0 +1,197 @@
+/**
+ * Brings the target of a move up to date, in rounds. A round reads the change feed, which makes times unproved. It then gives the target
+ * the source's layout, in which each new shard group is unproved. At last it proves those times. Points always come from a query and never
+ * from the feed, so the order of the changes cannot matter. A round without work, on a source that cannot change, proves the whole copy.
+ */
+
+import pLimit from 'p-limit'
+import { ClientError } from '../../client/client-error.js'
+import type { HttpClient } from '../../client/http-client.js'
+import { listFields } from '../../client/list-schema.js'
+import { ALL_TIME, rangeSetOf, type TimeRange } from '../../engine/client.js'
+import { decodeSeriesKey, type PolicyLayout, printJson, type RemovalChange } from '../../engine/index.js'
+import { applyRemoval } from '../changes/apply-removal.js'
+import { fetchChanges } from '../changes/fetch-changes.js'
+import { splitChanges } from '../changes/split-changes.js'
+import { joinTypes } from '../diff/side-reader.js'
+import type { ProgressSink } from '../progress.js'
+import { retryBusy } from '../retry.js'
+import { clipRanges } from '../rows/time-ranges.js'
+import type { MoveRecord } from './move-record.js'
+import { readDocument, takeStep } from './move-server.js'
+import { proveTable, type TableProof, TypeConflict } from './prove-table.js'
+import { type TablePlace, Unproved } from './unproved.js'
+
+export interface MoveContext {
+  /** Each stays with one node. */
+  readonly source: HttpClient
+  readonly target: HttpClient
+  readonly record: MoveRecord
+  readonly progress: ProgressSink
+  readonly signal: AbortSignal
+}
+
+type TableWork = Pick<TableProof, 'table' | 'ranges'> & { readonly policy: PolicyLayout }
+
+/** A long copy reads the feed this often, so that its position does not expire. */
+const ROUND_MS_MAX = 300_000
+const SAVE_MS = 2000
+/** The work of small tables is mostly waiting. */
+const TABLE_COUNT_MAX = 6
+/** A type does not change this often while its shard group is copied. */
+const CONFLICT_COUNT_MAX = 3
+
+export class CatchUp {
+  readonly #context: MoveContext
+  readonly #conflictCounts = new Map<string, number>()
+  #hasReadFeed = false
+
+  constructor(context: MoveContext) {
+    this.#context = context
+  }
+
+  /** `idle`: there was nothing to do. `partial`: the round has left work to the next one. */
+  async runRound(signal: AbortSignal): Promise<'idle' | 'whole' | 'partial'> {
+    const { source, target, record } = this.#context
+    await retryBusy(() => this.#readFeed(signal), signal)
+    const layout = await readDocument(source, 'layout', signal)
+    const isKnown = (policy: PolicyLayout, group: Group) => record.facts.groups.has(groupKey(policy, group))
+    const known = layout.map((policy) => ({ ...policy, groups: policy.groups.filter((each) => isKnown(policy, each)) }))
+    await takeStep(target, { kind: 'lay-out', id: record.facts.id, peer: source.name, layout: known }, signal)
+    for (const policy of layout) {
+      const added = policy.groups.filter((group) => !isKnown(policy, group))
+      record.unproved.add({ database: policy.database, retentionPolicy: policy.name, measurement: '' }, added)
+    }
+    const groups = new Set(layout.flatMap((policy) => policy.groups.map((group) => groupKey(policy, group))))
+    const work = await this.#listWork(layout, signal)
+    record.unproved = new Unproved(work.map(({ table, ranges }) => ({ ...table, ranges })))
+    record.save({ groups })
+    if (work.length === 0) return 'idle'
+    await this.#prove(work, signal).finally(() => record.save())
+    return record.unproved.list().length === 0 ? 'whole' : 'partial'
+  }
+
+  async #readFeed(signal: AbortSignal): Promise<void> {
+    const { source, record, progress } = this.#context
+    const { facts, unproved } = record
+    const filter = { db: '', rp: '', measurement: '' }
+    const warn = (text: string) => progress.warn(text)
+    try {
+      const pages = fetchChanges(source, { from: facts.position ?? 'now', filter, isFollowing: false, warn })
+      let place = { database: '', retentionPolicy: '' }
+      for await (const { lines, position, change } of splitChanges(pages)) {
+        signal.throwIfAborted()
+        if (lines.length > 0) unproved.noteLines(place, lines)
+        facts.position = position
+        if (change.kind === 'lines') place = change
+        if (change.kind === 'removal') await this.#remove(change)
+        if (change.kind !== 'point') continue
+        const { measurement } = decodeSeriesKey(Buffer.from(change.series))
+        unproved.add({ ...change, measurement }, [{ startNs: change.timeNs, endNs: change.timeNs + 1n }])
+      }
+    } catch (error) {
+      if (!(error instanceof ClientError) || error.status !== 410) throw error
+      await this.#forgetPosition(error, signal)
+    }
+    this.#hasReadFeed = true
+  }
+
+  /** The proof alone would mend the target too, but by copying all other series of those times again. */
+  async #remove(removal: RemovalChange): Promise<void> {
+    const { target, record } = this.#context
+    record.unproved.add(removal, [removal.range])
+    // The layout drops databases, policies and shard groups.
+    if (removal.isDrop && removal.measurement === '') return
+    await applyRemoval(target, removal).catch((error) => {
+      if (!(error instanceof ClientError) || error.kind !== 'rejected') throw error
+    })
+  }
+
+  /** Between two runs, a position may simply have expired. Within a run, it would be lost again and again. */
+  async #forgetPosition(cause: ClientError, signal: AbortSignal): Promise<void> {
+    const { record, progress } = this.#context
+    if (this.#hasReadFeed || record.facts.position === null) {
+      const hint = 'raise data.log-keep-age and data.log-keep-size on the source, and run the command again'
+      throw new ClientError('conflict', cause.message, { hint, cause })
+    }
+    progress.warn(`${cause.message}; all points are compared again`)
+    const databases = new Set(Array.from(record.facts.groups, (key) => JSON.parse(key)[0] as string))
+    for (const database of databases)
+      record.unproved.add({ database, retentionPolicy: '', measurement: '' }, [ALL_TIME])
+    record.facts.position = null
+    await this.#readFeed(signal)
+  }
+
+  /** Names each unproved table, and cuts its times at the edges of the shard groups. No point lies outside these. */
+  async #listWork(layout: readonly PolicyLayout[], signal: AbortSignal): Promise<TableWork[]> {
+    const { source, target, record } = this.#context
+    const byDatabase = Map.groupBy(record.unproved.list(), ({ database }) => database)
+    const work: TableWork[] = []
+    for (const policy of layout) {
+      const place = { database: policy.database, retentionPolicy: policy.name }
+      const marks = byDatabase.get(place.database)?.filter((each) => [policy.name, ''].includes(each.retentionPolicy))
+      if (!marks?.length || policy.groups.length === 0) continue
+      const byMeasurement = Map.groupBy(marks, ({ measurement }) => measurement)
+      const sides = await Promise.all(
+        [source, target].map((server) => retryBusy(() => listFields({ target: server, ...place }), signal)),
+      )
+      for (const measurement of new Set(sides.flatMap((fields) => [...fields.keys()]))) {
+        const own = [measurement, ''].flatMap((name) => byMeasurement.get(name) ?? [])
+        const times = rangeSetOf(own.flatMap(({ ranges }) => ranges))
+        const ranges = times.length === 0 ? [] : policy.groups.flatMap((group) => clipRanges(times, group))
+        const types = joinTypes(...sides.flatMap((fields) => fields.get(measurement) ?? []))
+        if (ranges.length > 0) work.push({ policy, table: { ...place, measurement, types }, ranges })
+      }
+    }
+    return work
+  }
+
+  async #prove(work: readonly TableWork[], outer: AbortSignal): Promise<void> {
+    const { source, target, record, progress } = this.#context
+    const failure = new AbortController()
+    const signal = AbortSignal.any([outer, failure.signal])
+    const startMs = performance.now()
+    const total = work.reduce((sum, { ranges }) => sum + ranges.length, 0)
+    let [done, savedMs, isOver] = [0, startMs, false]
+    const proveOne = async ({ policy, table, ranges }: TableWork): Promise<void> => {
+      const ends = new Set(ranges.map(({ endNs }) => endNs))
+      const onProved = (slice: TimeRange, rowCount: number): boolean => {
+        record.unproved.prove(table, slice)
+        record.facts.provedCount += rowCount
+        if (ends.has(slice.endNs)) done++
+        const details = [{ name: 'points', value: record.facts.provedCount }]
+        progress.update({ phase: 'copy', done, total, unit: 'slices', details })
+        if (performance.now() - savedMs >= SAVE_MS) {
+          record.save()
+          savedMs = performance.now()
+        }
+        isOver = performance.now() - startMs >= ROUND_MS_MAX
+        return !isOver
+      }
+      if (isOver || signal.aborted) return
+      await proveTable({ table, ranges, source, target, onProved, warn: (text) => progress.warn(text), signal }).catch(
+        (error) => (error instanceof TypeConflict ? this.#forgetGroup(policy, table, error) : Promise.reject(error)),
+      )
+    }
+    // All tables end before a failure is thrown, so that none writes later.
+    await pLimit(TABLE_COUNT_MAX).map(work, (each) => proveOne(each).catch((error) => failure.abort(error)))
+    signal.throwIfAborted()
+  }
+
+  /** The next round drops the shard group on the target, with its types, and copies it as a new one. */
+  #forgetGroup(policy: PolicyLayout, { measurement }: TablePlace, conflict: TypeConflict): void {
+    const { facts } = this.#context.record
+    const key = groupKey(policy, policy.groups.find(({ endNs }) => conflict.timeNs < endNs)!)
+    const count = (this.#conflictCounts.get(key + measurement) ?? 0) + 1
+    if (count > CONFLICT_COUNT_MAX) throw new ClientError('rejected', conflict.message, { cause: conflict })
+    this.#conflictCounts.set(key + measurement, count)
+    facts.groups = facts.groups.difference(new Set([key]))
+  }
+}
+
+type Group = PolicyLayout['groups'][number]
+
+/** A shard group counts as a new one after it was dropped, which expiry does without the feed, and when its policy has other durations. */
+function groupKey({ database, name, durations }: PolicyLayout, { id, startNs }: Group): string {
+  return printJson([database, name, durations, id, startNs])
+}

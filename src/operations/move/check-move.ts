@@ -1,0 +1,38 @@
+/** Decides whether two servers can begin a move, or go on with the one in the state directory. Pure. */
+
+import { ClientError } from '../../client/client-error.js'
+import type { ServerReport } from '../../client/documents/move-documents.js'
+import type { MoveFacts } from './move-record.js'
+
+export type Reports = Record<'source' | 'target', ServerReport>
+
+/** `facts` is null for a new move. Throws `conflict`. */
+export function checkMove({ source, target }: Reports, facts: MoveFacts | null): void {
+  if (source.instance === target.instance) refuse('the source and the target are the same server', 'check --to')
+  for (const [side, { instance, mark }] of Object.entries({ source, target })) {
+    if (facts !== null && instance !== facts.instances[side as keyof Reports])
+      refuse(`the move in --state has another ${side}`, 'check the addresses, or name a new directory with --state')
+    if (mark !== null && mark.id !== facts?.id) {
+      refuse(
+        `the ${side} takes part in another move, with ${mark.peer}`,
+        'go on with the --state of that move, or give it up with --abort',
+      )
+    }
+  }
+  if (facts !== null && facts.stage !== 'copying') return
+  if (source.hasClickHouse) refuse('a source on ClickHouse has no change feed', 'copy it with hyperbyte backfill run')
+  if (target.mark === null && target.counts.database > 0)
+    refuse('the target has databases', 'start it with an empty data directory and a new clickhouse.database')
+  // The target becomes a server of the source's version.
+  const needsLogin = ({ logins }: ServerReport) => logins === 'always' || (logins !== 'never' && source.isVersion2)
+  if (needsLogin(source) === needsLogin(target)) return
+  const [locked, open] = needsLogin(source) ? ['source', 'target'] : ['target', 'source']
+  refuse(
+    `the ${locked} needs logins, and the ${open} does not`,
+    `set http.auth-enabled = ${needsLogin(source)} on the target, and restart it`,
+  )
+}
+
+function refuse(text: string, hint: string): never {
+  throw new ClientError('conflict', text, { hint })
+}

@@ -1,0 +1,23 @@
+/** One of the two servers of a move. Each request may be repeated, so a busy or restarting server is waited for. */
+
+import { MOVE_PATH, type MoveDocuments } from '../../client/documents/move-documents.js'
+import type { HttpClient } from '../../client/http-client.js'
+import { type MoveStep, parseJson, printJson } from '../../engine/index.js'
+import { retryBusy } from '../retry.js'
+
+/** A step may drop many shard groups. */
+const STEP_MS_MAX = 600_000
+
+export async function readDocument<Part extends keyof MoveDocuments>(
+  client: HttpClient,
+  part: Part,
+  signal: AbortSignal,
+): Promise<MoveDocuments[Part]> {
+  const { text } = await retryBusy(() => client.getText(MOVE_PATH, { search: { part } }), signal)
+  return parseJson(text) as MoveDocuments[Part]
+}
+
+/** The signal ends only the repetitions, so that no step arrives after the next one. */
+export async function takeStep(client: HttpClient, step: MoveStep, signal: AbortSignal): Promise<void> {
+  await retryBusy(() => client.askApi('POST', `${MOVE_PATH}?step=${step.kind}`, STEP_MS_MAX, printJson(step)), signal)
+}
