@@ -136,6 +136,8 @@ const HTTP = `
   401 401 401 403 403 400  POST /api/v1/backups
   401 401 401 403 403 400  POST /api/v1/unfinished-restores
   401 401 401 403 403 204  DELETE /api/v1/unfinished-restores?db=none
+  401 401 401 403 403 400  GET /api/v1/move
+  401 401 401 403 403 400  POST /api/v1/move
   401 401 401 403 403 400  POST /api/v1/write-pauses
   401 401 401 403 403 409  PATCH /api/v1/write-pauses?id=none
   401 401 401 403 403 204  DELETE /api/v1/write-pauses?id=none

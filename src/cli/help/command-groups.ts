@@ -10,7 +10,7 @@ export const COMMAND_GROUPS = {
   'RUN A SERVER': ['serve', 'config', 'doctor', 'influxdb-version', 'cluster', 'operator'],
   'WRITE AND QUERY': ['write', 'query', 'shell', 'flux', 'influx'],
   'MANAGE DATA AND USERS': ['db', 'user', 'token', 'cq', 'task', 'tier'],
-  'MOVE AND BACK UP DATA': ['backfill', 'import', 'export', 'changes', 'backup', 'restore'],
+  'MOVE AND BACK UP DATA': ['backfill', 'import', 'export', 'changes', 'move', 'backup', 'restore'],
   'MONITOR AND DIAGNOSE': ['top', 'ping', 'health', 'debug'],
   'THIS PROGRAM': ['autocomplete', 'version'],
 } as const

@@ -66,6 +66,7 @@ export const SEE_ALSO: Readonly<Record<string, readonly string[]>> = {
   'help exit-codes': ['help errors'],
   changes: ['write', 'backfill run', 'debug diff', ...CONNECTING],
   import: ['write', 'export', 'backfill load', ...CONNECTING],
+  move: ['changes', 'backfill run', 'debug diff'],
   operator: ['cluster status', 'serve'],
   ping: ['health', 'debug status', ...CONNECTING],
   query: ['shell', 'debug plan', ...CONNECTING],

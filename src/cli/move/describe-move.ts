@@ -3,7 +3,8 @@
 import type { ServerReport } from '../../client/documents/move-documents.js'
 import { countedWithCommas } from '../../client/text/format-counted.js'
 
-export function describePlan({ counts, views }: ServerReport): string[] {
+export function describePlan(report: ServerReport): string[] {
+  const { counts, views } = report
   const moved = Object.entries(counts).map(([noun, count]) =>
     countedWithCommas(count, noun, `${noun.replace(/y$/, 'ie')}s`),
   )
@@ -14,28 +15,28 @@ export function describePlan({ counts, views }: ServerReport): string[] {
     ...views.map(({ database, name, sourcePolicy, targetPolicy, continuation }) =>
       continuation === null
         ? `- The rollup ${name} of ${database} is closed. It answers for its history, and ${sourcePolicy} keeps all points from then on.`
-        : `- The view ${name} of ${database} ends. Its results stay in ${targetPolicy}.`,
+        : `- The view ${name} of ${database} ends. Its results stay in ${targetPolicy}.${'reason' in continuation ? ` No query can go on with it: ${continuation.reason}.` : ''}`,
     ),
-    ...describeContinuations(views),
+    ...describeContinuations(report),
   ]
 }
 
-export function describeRest({ views }: ServerReport, target: string): string[] {
+export function describeRest(report: ServerReport, target: string): string[] {
   return [
     `Send all clients to ${target}. The source answers queries with its old points, and refuses changes with 503.`,
     'These stay behind: configuration files, backups, and the undo of repairs.',
-    ...describeContinuations(views),
+    ...describeContinuations(report),
   ]
 }
 
-function describeContinuations(views: ServerReport['views']): string[] {
-  const lines = views.flatMap(({ name, continuation }) => {
-    if (continuation === null) return []
-    return 'reason' in continuation ? `-- none for ${name}: ${continuation.reason}` : continuation.statements
-  })
-  if (lines.length === 0) return []
-  return [
-    'To go on with the views, run this on the target right after the cut-over:',
-    ...lines.map((line) => `  ${line}`),
-  ]
+export function continuationsOf({ views }: ServerReport): string[] {
+  return views.flatMap(({ continuation }) =>
+    continuation && 'statements' in continuation ? continuation.statements : [],
+  )
+}
+
+function describeContinuations(report: ServerReport): string[] {
+  const statements = continuationsOf(report).map((statement) => `  ${statement}`)
+  if (statements.length === 0) return []
+  return ['To go on with the views, run this on the target right after the cut-over:', ...statements]
 }

@@ -18,7 +18,7 @@ import { withClient } from '../open-client.js'
 import type { OperationSummary } from '../operation-summary.js'
 import { resumeCommand } from '../resume-command.js'
 import { talk } from '../talk/talk.js'
-import { describePlan, describeRest } from './describe-move.js'
+import { continuationsOf, describePlan, describeRest } from './describe-move.js'
 
 export type MoveFlagValues = ServerFlagValues &
   SourceFlagValues &
@@ -60,7 +60,7 @@ async function move(clients: Clients, flags: MoveFlagValues, { reporter, signal 
   if (saved === null || flags['dry-run']) {
     await checkNewMove(source, reports)
     for (const line of describePlan(reports.source)) talk.surprise(line)
-    if (flags['dry-run']) return summarise('planned', [], { views: reports.source.views })
+    if (flags['dry-run']) return summarise('planned', [], { continuous_queries: continuationsOf(reports.source) })
     await confirmDestruction(`move ${source.name} to ${target.name}`, flags.yes)
   }
   const instances = { source: reports.source.instance, target: reports.target.instance }
@@ -76,7 +76,11 @@ async function move(clients: Clients, flags: MoveFlagValues, { reporter, signal 
   }
   const pause = pauseMs === null ? '' : ` Writers were refused for ${formatSeconds(pauseMs / 1000)}.`
   const lines = [`Moved: ${proof}, and so did the metadata.${pause}`, ...describeRest(reports.source, target.name)]
-  const details = { proved_points: provedCount, pause_ms: pauseMs && Math.round(pauseMs), views: reports.source.views }
+  const details = {
+    proved_points: provedCount,
+    pause_ms: pauseMs && Math.round(pauseMs),
+    continuous_queries: continuationsOf(reports.source),
+  }
   return summarise('moved', lines, details)
 }
 

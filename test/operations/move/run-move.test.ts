@@ -1,0 +1,125 @@
+/** The course of a move between two engines in this process. test/clickhouse has the command, its real target, and kills. */
+
+import { randomBytes } from 'node:crypto'
+import { mkdtemp } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { HttpClient } from '../../../src/client/http-client.js'
+import { checkMove } from '../../../src/operations/move/check-move.js'
+import { MoveRecord } from '../../../src/operations/move/move-record.js'
+import { readDocument } from '../../../src/operations/move/move-server.js'
+import { runMove } from '../../../src/operations/move/run-move.js'
+import { openServerFor } from '../../daemon/http/open-test-server.js'
+import { openTestEngine, TEST_NOW_NS, type TestEngine } from '../../engine/open-test-engine.js'
+import { openSource, valuesOf } from '../changes/open-feed.js'
+
+const DAY_NS = 86_400_000_000_000n
+const { signal } = new AbortController()
+
+async function serve({ engine }: TestEngine): Promise<HttpClient> {
+  const { server } = await openServerFor(engine)
+  const connection = { timeoutMs: 0, authorityPem: null, isCertificateChecked: true, unixSocket: null }
+  const client = await HttpClient.open({ hosts: [server.url], credentials: { kind: 'none' }, ...connection })
+  onTestFinished(() => client.close().then(() => server.close()))
+  return client
+}
+
+async function openMove() {
+  const { now: from } = await openSource()
+  const to = await openTestEngine({ randomBytes, hasHousekeeping: false })
+  onTestFinished(() => to.remove())
+  await to.ask('DROP DATABASE db')
+  const [source, target] = [await serve(from), await serve(to)]
+  const directory = await mkdtemp(path.join(tmpdir(), 'hyperbyte-move-'))
+  const warnings: string[] = []
+  const readReports = async () => ({
+    source: await readDocument(source, 'report', signal),
+    target: await readDocument(target, 'report', signal),
+  })
+  const move = async (pauseMsMax: number | null) => {
+    const reports = await readReports()
+    const instances = { source: reports.source.instance, target: reports.target.instance }
+    const record = MoveRecord.read(directory) ?? MoveRecord.begin(directory, { instances, node: null })
+    const progress = { update: () => {}, warn: (text: string) => warnings.push(text) }
+    await runMove({ source, target, heir: target, record, reports, pauseMsMax, progress, signal })
+    return record
+  }
+  const expectEqual = async () => expect(await valuesOf(to.engine)).toEqual(await valuesOf(from.engine))
+  return { from, to, target, move, warnings, readReports, expectEqual }
+}
+
+test('a later run copies only the times that have changed', async () => {
+  const { from, move, expectEqual } = await openMove()
+  await from.write(Array.from({ length: 100 }, (_, i) => `cpu v=${i} ${TEST_NOW_NS - BigInt(i)}`).join('\n'))
+  expect((await move(null)).facts.provedCount).toBe(100)
+  await from.write(`cpu v=-1 ${TEST_NOW_NS - 50n}`)
+  expect((await move(null)).facts.provedCount).toBe(101)
+  await expectEqual()
+})
+
+test('a shard group that has expired and is written again loses its old points and types', async () => {
+  const { from, move, expectEqual } = await openMove()
+  const oldNs = TEST_NOW_NS - 30n * DAY_NS
+  await from.write(`cpu v=1i ${oldNs}\ncpu v=2i ${oldNs + 1n}`)
+  await move(null)
+  await from.ask('ALTER RETENTION POLICY autogen ON db DURATION 7d')
+  await from.engine.retention.enforce()
+  await from.ask('ALTER RETENTION POLICY autogen ON db DURATION INF')
+  await from.write(`cpu v="new" ${oldNs}`)
+  await move(null)
+  expect(await valuesOf(from.engine)).toHaveLength(1)
+  await expectEqual()
+})
+
+test('after a lost position, points and types that differ on the target are replaced', async () => {
+  const { from, target, move, warnings, expectEqual } = await openMove()
+  await from.write(`cpu v=1 1\nmem v=1 1`)
+  const record = await move(null)
+  const call = { database: 'db', retentionPolicy: '', precision: 'ns', isCompressed: false, isCopy: true }
+  await target.write({ ...call, body: Buffer.from('cpu v=1,extra=2 1\nstray v=1 1\nmem n="text" 2') })
+  await from.write('mem n=5 3')
+  record.save({ position: record.facts.position!.replace(/^\w+/, (run) => '0'.repeat(run.length)) })
+  await move(null)
+  expect(warnings).toEqual([expect.stringContaining('all points are compared again')])
+  await expectEqual()
+})
+
+test('each server refuses clients until its turn, and the runs of continuous queries go on', async () => {
+  const { from, to, move } = await openMove()
+  await from.ask('CREATE CONTINUOUS QUERY q ON db BEGIN SELECT max(v) INTO top FROM cpu GROUP BY time(1d) END')
+  await from.write(`cpu v=1 ${TEST_NOW_NS}`)
+  await from.engine.continuousQueries.runDue(TEST_NOW_NS, signal)
+  await move(null)
+  await expect(to.write('cpu v=2 1')).rejects.toThrow('is moving here')
+  await expect(to.ask('CREATE DATABASE mine')).rejects.toThrow('is moving here')
+  await move(60_000)
+  await expect(from.write('cpu v=2 1')).rejects.toThrow('has moved to')
+  for (const text of ['DELETE FROM cpu', 'DROP MEASUREMENT cpu', 'DROP DATABASE db', 'SELECT v INTO x FROM cpu'])
+    await expect(from.ask(text)).rejects.toThrow('has moved to')
+  await expect(from.ask('REPAIR cpu SET v = 2')).rejects.toThrow('has moved to')
+  expect(to.engine.continuousQueries.list()).toEqual(from.engine.continuousQueries.list())
+  for (const days of [1n, 2n]) await to.engine.continuousQueries.runDue(TEST_NOW_NS + days * DAY_NS, signal)
+  expect(await to.ask('SELECT count(max) FROM top')).toEqual([expect.stringContaining('count=1')])
+  expect(to.engine.continuousQueries.list()[0].run!.lastRunNs).toBeGreaterThan(TEST_NOW_NS + DAY_NS)
+})
+
+test('a failure in the pause lets the source go on', async () => {
+  const { from, to, move } = await openMove()
+  const take = to.engine.moves.take.bind(to.engine.moves)
+  vi.spyOn(to.engine.moves, 'take').mockImplementation((step) =>
+    from.engine.catalog.meta.move ? Promise.reject(new Error('broken')) : take(step),
+  )
+  await expect(move(60_000)).rejects.toThrow()
+  await from.write('cpu v=1 1')
+  await expect(to.write('cpu v=1 1')).rejects.toThrow('is moving here')
+})
+
+test('a move must not change whether clients need a login', async () => {
+  const { source, target } = await (await openMove()).readReports()
+  const check = (from: object, to: object) => () =>
+    checkMove({ source: { ...source, ...from }, target: { ...target, ...to } }, null)
+  expect(check({ logins: 'always' }, { logins: 'on-version-2' })).toThrow('the source needs logins')
+  expect(check({ logins: 'never' }, { logins: 'always' })).toThrow('the target needs logins')
+  expect(check({ logins: 'always', isVersion2: true }, { logins: 'on-version-2' })).not.toThrow()
+})
