@@ -13,7 +13,7 @@ export default class Move extends BaseCommand {
   static override summary = 'Move a running server, with all its data, to ClickHouse'
   static override description =
     `Copies the points to an empty server with storage = clickhouse, and compares them, while clients go on writing. With --cut-over it then
-pauses the writers, proves the rest, and hands over all users, tokens, buckets and tasks. From then on the source refuses changes with 503.
+pauses the writers, proves the rest, and hands over all users, tokens, buckets and tasks. From then on the source refuses all changes.
 
 Both servers need the same release and an admin's login. The source needs data.log-keep-age or data.log-keep-size. The progress is saved in
 --state: after any stop, run the same command again.

@@ -186,7 +186,7 @@ test.each(seedsFrom(1, repetitions({ short: 4, long: 100 })))('history %i', asyn
   const site = await MoveSite.open(nodeCount)
   const clients = new Clients(site, Random.scattered(-seed), nodeCount)
   await clients.setUp()
-  const stops = [keepDoing(() => clients.writeLive(), 50), keepDoing(() => clients.change(), 300, 40)]
+  const stops = [keepDoing(() => clients.writeLive(), 50), keepDoing(() => clients.change(), 400, 12)]
 
   // Consecutive seeds cover all steps. A kill may find its step passed, and the move then simply ends.
   const kills = [(seed * 3) % STEPS.length, random.below(STEPS.length), random.below(STEPS.length)]

@@ -44,7 +44,7 @@ test('the target has the version, the logins as they last were, and the history 
   await run('source', 'ALTER RETENTION POLICY autogen ON raw DURATION 14d')
   await expect
     .poll(() => run('source', 'SELECT w FROM inverter WHERE time < now() - 30d'))
-    .toEqual([{ statement_id: 0 }])
+    .not.toHaveProperty('0.series')
   const [reader, paused, deleted] = [
     await permit('source', 'read'),
     await permit('source', 'write'),

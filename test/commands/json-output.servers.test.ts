@@ -223,6 +223,7 @@ const STEPS: readonly Step[] = [
   [() => inCluster('debug', 'raft', '--log', '9'), 'debug.raft'],
   [() => ['debug', 'diff', nodes[0].url, '--nodes', '1,2'], 'cluster.diff'],
   [() => on('influxdb-version'), 'influxdb-version'],
+  [() => ['move', '--source', url, '--to', nodes[0].url, '--abort', '--yes'], 'move'],
   [() => on('tier', 'status'), 'tier.status'],
   [() => on('tier', 'recall'), 'tier.recall'],
   [() => on('tier', 'purge'), 'tier.purge'],

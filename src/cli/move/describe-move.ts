@@ -23,7 +23,7 @@ export function describePlan(report: ServerReport): string[] {
 
 export function describeRest(report: ServerReport, target: string): string[] {
   return [
-    `Send all clients to ${target}. The source answers queries with its old points, and refuses changes with 503.`,
+    `Send all clients to ${target}. The source refuses all changes, and answers queries with its old points.`,
     'These stay behind: configuration files, backups, and the undo of repairs.',
     ...describeContinuations(report),
   ]
