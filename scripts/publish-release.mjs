@@ -1,14 +1,15 @@
 // `node scripts/publish-release.mjs TAG DIR`: publishes a release to each place that a variable names, and nowhere else. DIR has a folder for
-// each architecture, with the files of release.mjs and release-images.mjs. See docs/internals/releasing.md.
-import { execFileSync } from 'node:child_process'
+// each architecture, with the files of release.mjs and release-images.mjs. It may be repeated after a failure. See docs/internals/releasing.md.
+import { execFileSync, spawnSync } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { ROOT } from './prepare.mjs'
 
 const ARCHITECTURES = ['amd64', 'arm64']
+/** npm is first, because nothing can test its login beforehand. If it refuses, no other place has got the release. */
 const PLACES = {
-  RELEASE_IMAGE: publishImages,
   RELEASE_NPM_REGISTRY: publishPackage,
+  RELEASE_IMAGE: publishImages,
   RELEASE_GITHUB_REPOSITORY: publishFiles,
 }
 
@@ -18,6 +19,7 @@ const [tag, folder = '.'] = process.argv.slice(2)
 const imagesOf = (architecture) => path.join(architecture, `images-${architecture}.tar`)
 try {
   if (tag !== `v${version}`) throw new Error(`the tag is ${tag}, and package.json has the version ${version}`)
+  checkImageSettings(process.env)
   process.chdir(folder)
   for (const architecture of ARCHITECTURES) {
     if (!existsSync(imagesOf(architecture))) throw new Error(`${imagesOf(architecture)} is missing`)
@@ -33,12 +35,15 @@ try {
   process.exitCode = 1
 }
 
+function checkImageSettings({ RELEASE_IMAGE, REGISTRY_USER, REGISTRY_PASSWORD }) {
+  if (!RELEASE_IMAGE) return
+  if (!/^[^/]*[.:]/.test(RELEASE_IMAGE)) throw new Error('RELEASE_IMAGE must begin with the host of its registry')
+  if (!REGISTRY_USER || !REGISTRY_PASSWORD) throw new Error('set the secrets REGISTRY_USER and REGISTRY_PASSWORD')
+}
+
 function publishImages(repository) {
-  const [registry] = repository.split('/')
-  if (!/[.:]/.test(registry)) throw new Error('RELEASE_IMAGE must begin with the host of its registry')
-  run('docker', ['login', '--username', need('REGISTRY_USER'), '--password-stdin', registry], {
-    input: need('REGISTRY_PASSWORD'),
-  })
+  const { REGISTRY_USER: user, REGISTRY_PASSWORD: input } = process.env
+  run('docker', ['login', '--username', user, '--password-stdin', repository.split('/')[0]], { input })
   for (const architecture of ARCHITECTURES) run('docker', ['load', '--input', imagesOf(architecture)])
   for (const name of [version, `${version}-influxdb`]) {
     const parts = ARCHITECTURES.map((architecture) => `${name}-${architecture}`)
@@ -57,19 +62,15 @@ function publishImages(repository) {
   }
 }
 
-/** npm fills in the variable when it reads the file, so the token is not written to the disk. */
+/** Without NPM_TOKEN, npm logs in by trusted publishing. It fills in the variable when it reads the file, so no token is written to the disk. */
 function publishPackage(registry) {
-  need('NPM_TOKEN')
   const { host, pathname } = new URL(registry)
-  writeFileSync('npmrc', `//${host}${pathname.replace(/\/?$/, '/')}:_authToken=\${NPM_TOKEN}\n`)
-  run('npm', [
-    'publish',
-    path.resolve(ARCHITECTURES[0], `hyperbyte-${version}.tgz`),
-    '--registry',
-    registry,
-    '--userconfig',
-    'npmrc',
-  ])
+  const login = `//${host}${pathname.replace(/\/?$/, '/')}:_authToken=\${NPM_TOKEN}\n`
+  writeFileSync('npmrc', process.env.NPM_TOKEN ? login : '')
+  const settings = ['--registry', registry, '--userconfig', 'npmrc']
+  if (ask('npm', ['view', `hyperbyte@${version}`, 'version', ...settings]) === version)
+    console.log(`${registry} has the version ${version} already`)
+  else run('npm', ['publish', path.resolve(ARCHITECTURES[0], `hyperbyte-${version}.tgz`), ...settings])
 }
 
 /** Only the Debian packages differ between the architectures. */
@@ -83,16 +84,18 @@ function publishFiles(repository) {
   writeFileSync('files/SHA256SUMS', run('sha256sum', readdirSync('files').sort(), { cwd: 'files' }))
   const notes = changelog.split(/^## .*\n/m)[1]
   const files = readdirSync('files').map((name) => path.join('files', name))
-  run(
-    'gh',
-    ['release', 'create', tag, '--repo', repository, '--verify-tag', '--title', version, '--notes-file', '-', ...files],
-    { input: notes },
-  )
+  const release = [tag, '--repo', repository]
+  if (ask('gh', ['release', 'view', ...release, '--json', 'tagName', '--jq', '.tagName']) !== tag)
+    run('gh', ['release', 'create', ...release, '--draft', '--verify-tag', '--title', version, '--notes-file', '-'], {
+      input: notes,
+    })
+  run('gh', ['release', 'upload', ...release, '--clobber', ...files])
+  run('gh', ['release', 'edit', ...release, '--draft=false'])
 }
 
-function need(variable) {
-  if (!process.env[variable]) throw new Error(`the secret ${variable} is not set`)
-  return process.env[variable]
+/** Returns the output, which is empty when the thing is not found. */
+function ask(command, args) {
+  return spawnSync(command, args, { encoding: 'utf8' }).stdout?.trim()
 }
 
 function run(command, args, options) {

@@ -14,7 +14,7 @@ try {
   prepare()
   rmSync(OUT, { recursive: true, force: true })
   mkdirSync(OUT, { recursive: true })
-  run('npm', ['pack', '--loglevel=error', '--pack-destination', OUT])
+  pack()
   run(process.execPath, ['scripts/package-deb.mjs', ...process.argv.slice(2), '--out', OUT])
   copyFileSync('bundle/sbom.cdx.json', path.join(OUT, `hyperbyte-${version}.cdx.json`))
   copyFileSync('bundle/LICENSES.txt', path.join(OUT, 'LICENSES.txt'))
@@ -24,6 +24,18 @@ try {
 } catch (error) {
   console.error(error.message)
   process.exitCode = 1
+}
+
+/** npm's trusted publishing accepts only a package that names the repository whose workflow publishes it. */
+function pack() {
+  const { GITHUB_SERVER_URL: server, GITHUB_REPOSITORY: repository } = process.env
+  const committed = readFileSync('package.json')
+  try {
+    if (repository) run('npm', ['pkg', 'set', 'repository.type=git', `repository.url=git+${server}/${repository}.git`])
+    run('npm', ['pack', '--loglevel=error', '--pack-destination', OUT])
+  } finally {
+    writeFileSync('package.json', committed)
+  }
 }
 
 function checkSource(version) {

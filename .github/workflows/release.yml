@@ -40,6 +40,8 @@ jobs:
     timeout-minutes: 30
     permissions:
       contents: write
+      # For npm's trusted publishing.
+      id-token: write
     steps:
       - uses: actions/checkout@v5
         with:

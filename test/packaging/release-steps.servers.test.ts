@@ -13,7 +13,9 @@ const ROOT = path.join(import.meta.dirname, '../..')
 const { version } = JSON.parse(readFileSync(path.join(ROOT, 'package.json'), 'utf8'))
 const STAND_IN = `#!/bin/sh
 echo "$(basename "$0") $*" >> "$CALLS"
-case "$*" in version*) echo arm64 ;; run*) echo container ;; port*) echo "$ADDRESS" ;; *--password-stdin* | release*) cat > /dev/null ;; esac
+case "$*" in version*) echo arm64 ;; run*) echo container ;; port*) echo "$ADDRESS" ;; *--password-stdin* | *--notes-file*) cat > /dev/null ;;
+  view*) echo "$PUBLISHED" ;; "release view"*) echo "v$PUBLISHED" ;; esac
+[ "$(basename "$0") $1" != "$FAILING" ]
 `
 
 async function runStep(script: string, args: (folder: string) => string[], variables = {}) {
@@ -65,10 +67,29 @@ test('each place gets the files of both architectures, and no secret is an argum
   const { code, calls } = await publish(`v${version}`, PLACES)
   const image = `images.test/db:${version}-influxdb`
   expect(code).toBe(0)
-  expect(calls.slice(-3)).toEqual([
+  expect(calls[1]).toMatch(/^npm publish .*\.tgz --registry https:\/\/packages\.test /)
+  expect(calls.slice(-5)).toEqual([
     `docker buildx imagetools create --tag ${image} ${image}-amd64 ${image}-arm64`,
-    expect.stringMatching(/^npm publish .*\.tgz --registry https:\/\/packages\.test /),
-    expect.stringMatching(/^gh release create .* --repo owner\/db .*SHA256SUMS .*amd64\.deb .*arm64\.deb$/),
+    expect.stringMatching(/^gh release view /),
+    expect.stringMatching(/^gh release create .* --repo owner\/db --draft /),
+    expect.stringMatching(/^gh release upload .*SHA256SUMS .*amd64\.deb .*arm64\.deb$/),
+    expect.stringMatching(/^gh release edit .* --draft=false$/),
   ])
   expect(calls.join()).not.toContain('hush')
+})
+
+test('npm needs no token, and no place gets anything when npm refuses or a secret is missing', async () => {
+  const refused = await publish(`v${version}`, { ...PLACES, NPM_TOKEN: '', FAILING: 'npm publish' })
+  expect(refused).toMatchObject({
+    code: 1,
+    calls: [expect.stringMatching(/^npm view/), expect.stringMatching(/^npm publish/)],
+  })
+  expect(await publish(`v${version}`, { ...PLACES, REGISTRY_PASSWORD: '' })).toMatchObject({ code: 1, calls: [] })
+})
+
+test('a repeated job skips what exists, and completes the release', async () => {
+  const { code, calls } = await publish(`v${version}`, { ...PLACES, PUBLISHED: version })
+  expect(code).toBe(0)
+  expect(calls.filter((call) => /^(npm publish|gh release create)/.test(call))).toEqual([])
+  expect(calls.at(-1)).toContain('--draft=false')
 })
