@@ -107,6 +107,13 @@ test('every type of DuckDB has a type of PostgreSQL, in a run and in a descripti
     ["date_trunc('day', now())", 'timestamptz', '1699920000000000'],
     ["date_trunc('day', now() AT TIME ZONE 'Asia/Tokyo')", 'timestamp', '1700006400000000'],
     ["time_bucket('1 hour', now())", 'timestamptz', '1699999200000000'],
+    ["time_bucket('1 hour', now(), 'Asia/Kolkata')", 'timestamptz', '1699997400000000'],
+    ["time_bucket('1 week', now(), 'Asia/Kolkata')", 'timestamptz', '1699813800000000'],
+    ["time_bucket('3 months', now(), 'Europe/Berlin')", 'timestamptz', '1696111200000000'],
+    // The first of two midnights belongs to 4 November, which `AT TIME ZONE` begins at 05:00 UTC.
+    ["time_bucket('1 day', TIMESTAMPTZ '2018-11-04 04:00Z', 'America/Havana')", 'timestamptz', '1541307600000000'],
+    // This zone had another offset in January 2000. The day begins at 04:00 UTC.
+    ["time_bucket('1 day', TIMESTAMPTZ '2025-11-02 12:00Z', 'America/Iqaluit')", 'timestamptz', '1762056000000000'],
     ["date_bin('1 hour', now(), '2001-01-01 00:10:00')", 'timestamptz', '1699999800000000'],
     ['INTERVAL 1 DAY', 'interval', { months: 0, days: 1, micros: 0n }],
     ["'00000000-0000-0000-0000-00000000000a'::UUID", 'uuid', '00000000-0000-0000-0000-00000000000a'],
