@@ -38,6 +38,7 @@ import type { PauseStep } from './ports/pause-step.js'
 import type { ColumnWriteRequest, WriteOutcome, WriteRequest } from './ports/write-request.js'
 import type { Catalog, CatalogWriter, QueryRequest } from './query/catalog.js'
 import { MemoryGuard } from './query/memory-guard.js'
+import { narrowCatalog } from './query/narrow-catalog.js'
 import { QueryStarts } from './query/query-starts.js'
 import type { QueryEvent } from './query/result.js'
 import { type QueryInfo, RunningQueries } from './query/running-queries.js'
@@ -55,6 +56,7 @@ import { holdsOfRepairs } from './repairs/save-buckets.js'
 import { LateWrites } from './replica/late-writes.js'
 import { LocalReplica } from './replica/local-replica.js'
 import type { Replica } from './replica/replica.js'
+import type { FluxRequest } from './requests/flux-request.js'
 import { FluxRunner } from './requests/flux-runner.js'
 import { makeCatalog } from './requests/make-catalog.js'
 import { type QueryStage, runQuery } from './requests/run-influxql.js'
@@ -113,10 +115,10 @@ export class LocalEngine implements Engine, WritePath {
   readonly catalog: Catalog
   readonly sql: SqlRunner
   readonly tasks: TaskRunner
-  readonly flux = new FluxRunner(() => ({
+  readonly flux = new FluxRunner((request) => ({
     statistics: this.#statistics,
     walTimeNs: this.#state.options.nowNs,
-    ...this.#stage(),
+    ...this.#stage(request),
   }))
   readonly observe: EngineInsight
   readonly replica: Replica
@@ -238,7 +240,7 @@ export class LocalEngine implements Engine, WritePath {
       state,
       propose: (command) => this.#changes.propose(command),
       // The statistics of statements are for those of clients.
-      query: (request) => runQuery(request, { ...this.#stage(), writer: viewWriter }),
+      query: (request) => runQuery(request, { ...this.#stage(request), writer: viewWriter }),
       writeRows: this.#writer.writeRows,
       castToFloats: (...field) => this.#repairStatements.castToFloats(...field),
       pauseWrites,
@@ -254,7 +256,7 @@ export class LocalEngine implements Engine, WritePath {
     })
     this.continuousQueries = new ContinuousQueries({
       state,
-      query: (request) => runQuery(request, { statistics: this.#statistics, ...this.#stage() }),
+      query: (request) => runQuery(request, { statistics: this.#statistics, ...this.#stage(request) }),
       saveRun: (run) => this.#saveRun(run),
     })
     pauses.finishViews = () => catchUpWithAll(state).then(() => this.views.finish())
@@ -353,18 +355,18 @@ export class LocalEngine implements Engine, WritePath {
       walTimeNs: this.#state.options.nowNs,
       onStatement: (statement, database) => this.#state.redo.logStatement(statement, database),
       onCopy: (select, nowNs) => this.continuousQueries.noteCopy(select, nowNs),
-      ...this.#stage(),
+      ...this.#stage(request),
     })
   }
 
-  #stage(): QueryStage {
+  #stage({ authorizer }: QueryRequest | FluxRequest): QueryStage {
     const { options, duckdbs, idleness } = this.#state
     idleness.wake()
     return {
       agreement: options.agreement,
       rows: this.rows,
       log: options.log,
-      catalog: this.catalog,
+      catalog: narrowCatalog(this.catalog, authorizer?.tag),
       writer: this.#writer,
       queries: this.#queries,
       views: this.views,

@@ -1,6 +1,6 @@
 /** The document of `/api/v1/hashes`: what another server needs to accept the same passwords and tokens. */
 
-import type { TokenDetails } from './token-documents.js'
+import type { TokenDetails, TokenTag } from './token-documents.js'
 
 export const HASHES_PATH = '/api/v1/hashes'
 
@@ -8,6 +8,7 @@ export interface HashedToken extends TokenDetails {
   readonly name: string
   readonly sha256: string
   readonly scopes: readonly string[]
+  readonly tag?: TokenTag | undefined
   /** Absent: it never expires. */
   readonly expires_in_s?: number
   readonly without_tasks?: boolean

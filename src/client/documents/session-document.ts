@@ -1,5 +1,7 @@
 /** The document of `/api/v1/session`: who is logged in to the console, and what that login may do. */
 
+import type { TokenTag } from './token-documents.js'
+
 export const SESSION_PATH = '/api/v1/session'
 /** The cookie of a session counts only with this header. No response allows a page of another origin to send it. */
 export const CONSOLE_HEADER = 'X-Hyperbyte-Console'
@@ -12,6 +14,8 @@ export interface SessionDocument {
   readonly state: 'open' | 'foreign' | 'setup' | 'first-admin' | 'login' | 'logged-in'
   /** Of the user or token; '' without a login. */
   readonly name: string
+  /** Present for a token with a tag. It can neither use SQL nor change anything by a query. */
+  readonly tag?: TokenTag | undefined
   readonly is_admin: boolean
   readonly may_monitor: boolean
   readonly is_flux_enabled: boolean

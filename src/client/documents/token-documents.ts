@@ -6,6 +6,25 @@ export const NAME_COUNT_MAX = 1000
 
 const LABEL_LENGTH_MAX = 24
 
+/** The token is only for the series that have one of these values of the tag. */
+export interface TokenTag {
+  readonly key: string
+  readonly values: readonly string[]
+}
+
+/** Such as `site=a`, one for each value. */
+export function pairsOf(tag: TokenTag | undefined): string[] {
+  return tag?.values.map((value) => `${tag.key}=${value}`) ?? []
+}
+
+/** The reverse of `pairsOf`. Null unless all pairs have the same key, and each has a value. */
+export function parsePairs(pairs: readonly string[]): TokenTag | null {
+  const parts = pairs.map((pair) => /^([^=]+)=(.+)$/s.exec(pair))
+  const key = parts[0]?.[1]
+  if (key === undefined || parts.some((part) => part?.[1] !== key)) return null
+  return { key, values: parts.map((part) => part![2]) }
+}
+
 /** What a token of InfluxDB 2.x has beside its scopes. */
 export interface TokenDetails {
   readonly inactive?: boolean | undefined
@@ -25,6 +44,8 @@ export function tokenNameOf(description: string, id: string): string {
 export interface TokenOrder extends TokenDetails {
   readonly names: readonly string[]
   readonly scopes: readonly string[]
+  /** The scopes must then be `read:DB` or `append:DB`. They are stored as `tag_read:DB` and `tag_append:DB`. */
+  readonly tag?: TokenTag | undefined
   /** The scope `write` then does not allow creating tasks. */
   readonly without_tasks?: boolean | undefined
   readonly expires_in_s?: number | undefined
@@ -37,6 +58,7 @@ export interface TokenOrder extends TokenDetails {
 export interface TokenDocument {
   readonly name: string
   readonly scopes: readonly string[]
+  readonly tag?: TokenTag
   /** Databases of the scopes that do not exist. */
   readonly missing_databases: readonly string[]
   readonly created: string

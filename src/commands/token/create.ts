@@ -2,11 +2,13 @@
 
 import { Args, Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
+import { OperationError } from '../../cli/failure/operation-error.js'
 import { readSecretFile } from '../../cli/flags/connection-flags.js'
 import { parseDurationFlag } from '../../cli/flags/parse-duration-flag.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { talk } from '../../cli/talk/talk.js'
 import { withTokens } from '../../cli/with-tokens.js'
+import { parsePairs } from '../../client/documents/token-documents.js'
 
 export default class TokenCreate extends BaseCommand {
   static override summary = 'Create a token that can do only what you allow'
@@ -18,10 +20,14 @@ append:DB writes points, and cannot read or delete them. read:DB queries. write:
 read-all and write-all cover all databases, also later ones. admin allows everything.
 monitor is for /metrics, top --readonly and debug status. backup takes backups, and so reads everything.
 
+With --tag, the token reads and writes only the series with one of these values of the tag. It can have only read:DB and append:DB,
+and cannot use SQL.
+
 EXIT CODES
-  0 created   2 wrong name, scope or value   4 server unreachable   5 not an admin   7 the name or value is in use`
+  0 created   2 wrong name, scope, tag or value   4 server unreachable   5 not an admin   7 the name or value is in use`
   static override examples = [
     '<%= config.bin %> <%= command.id %> porch --allow append:home --expires 365d',
+    '<%= config.bin %> <%= command.id %> acme --allow read:solar --tag site=a --tag site=b',
     '<%= config.bin %> <%= command.id %> nightly --allow backup',
     '<%= config.bin %> <%= command.id %> old-telegraf --allow append:telegraf --value-file influxdb.token',
   ]
@@ -37,6 +43,12 @@ EXIT CODES
       summary:
         'append:DB, read:DB, write:DB, read-all, write-all, monitor, backup or admin; repeat it for several scopes.',
     }),
+    tag: Flags.string({
+      multiple: true,
+      multipleNonGreedy: true,
+      helpValue: 'KEY=VALUE',
+      summary: 'Allow only the series with this tag; repeat it for more values of the same key.',
+    }),
     expires: Flags.custom<number>({ parse: parseDurationFlag })({
       helpValue: 'DURATION',
       summary: 'How long the token is valid, such as 365d [default: until it is revoked].',
@@ -50,9 +62,12 @@ EXIT CODES
   async run() {
     const { flags, argv } = await this.parse(TokenCreate)
     const { allow: scopes, expires, 'value-file': file } = flags
+    const tag = flags.tag && parsePairs(flags.tag)
+    if (tag === null) throw new OperationError('each --tag must be KEY=VALUE, with the same key', { exit: 'usage' })
     const order = {
       names: argv.map(String),
       scopes,
+      tag,
       expires_in_s: expires === undefined ? undefined : expires / 1000,
       value: file === undefined ? undefined : readSecretFile(file).trim(),
     }

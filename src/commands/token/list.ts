@@ -5,7 +5,7 @@ import { targetFlags } from '../../cli/open-target.js'
 import { listFlags } from '../../cli/output/list-table.js'
 import { printTable } from '../../cli/output/print-table.js'
 import { withTokens } from '../../cli/with-tokens.js'
-import type { TokenDocument } from '../../client/documents/token-documents.js'
+import { pairsOf, type TokenDocument } from '../../client/documents/token-documents.js'
 
 const COLUMNS = ['TOKEN', 'SCOPES', 'EXPIRES', 'NOTE'].map((name) => ({ name, align: 'left' }) as const)
 
@@ -35,9 +35,10 @@ EXIT CODES
   }
 }
 
-function noteOf({ is_expired, is_inactive, user, missing_databases, buckets = [] }: TokenDocument): string {
+function noteOf({ is_expired, is_inactive, user, missing_databases, buckets = [], tag }: TokenDocument): string {
   if (is_expired || is_inactive) return is_expired ? 'expired' : 'inactive'
   return [
+    ...pairsOf(tag).map((pair) => `tag ${pair}`),
     ...(user === undefined ? [] : [`user ${user}`]),
     ...missing_databases.map((database) => `no database ${database}`),
     ...buckets.map(({ id, name }) => (name === null ? `no bucket ${id}` : `bucket ${name}`)),

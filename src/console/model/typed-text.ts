@@ -2,16 +2,18 @@
 
 import type { ClientError } from '../../client/client-error.js'
 import { EFFECT_PATH, type EffectDocument } from '../../client/documents/effect-document.js'
+import type { SessionDocument } from '../../client/documents/session-document.js'
 import type { ConsoleClient } from './console-client.js'
 import type { Query } from './run-query.js'
 
 /** Only a text that reads runs without a click, and enters the address. Throws the error of a text that the server cannot parse. */
 export async function findEffect(
-  client: ConsoleClient,
+  { client, session }: { readonly client: ConsoleClient; readonly session: SessionDocument },
   { text, language }: Query,
   signal?: AbortSignal,
 ): Promise<EffectDocument> {
-  if (language === 'sql') return { effect: 'reads' }
+  // The server refuses each change by a token with a tag.
+  if (language === 'sql' || session.tag !== undefined) return { effect: 'reads' }
   const body = { language, query: text }
   return await client.json(EFFECT_PATH, { method: 'POST', body, signal })
 }

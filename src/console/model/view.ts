@@ -3,10 +3,17 @@
  * server or proxy logs it. Any address gives a valid view. Pure.
  */
 
+import type { SessionDocument } from '../../client/documents/session-document.js'
 import { boundsAround, DEFAULT_SPAN, RECENT_SPANS, type Span } from './time-span.js'
 
 export const LANGUAGES = { influxql: 'InfluxQL', flux: 'Flux', sql: 'SQL' } as const
 export type Language = keyof typeof LANGUAGES
+
+/** Those that the server runs for this login. */
+export function languagesOf({ is_flux_enabled, tag }: SessionDocument): Partial<Record<Language, string>> {
+  const { influxql, flux, sql } = LANGUAGES
+  return { influxql, ...(is_flux_enabled && { flux }), ...(tag === undefined && { sql }) }
+}
 
 /** `auto` is the minimum and maximum of each interval, or the changes of a state. */
 export const FUNCTIONS = ['auto', 'mean', 'min', 'max', 'sum', 'count', 'points'] as const

@@ -1,6 +1,7 @@
 /** The top of every page: navigation, the verdict on the server, the time zone and the login. */
 
 import { SESSION_PATH } from '../../client/documents/session-document.js'
+import { pairsOf, type TokenTag } from '../../client/documents/token-documents.js'
 import type { Change } from '../model/change.js'
 import { isUnanswered } from '../model/with-timeout.js'
 import { useAction } from './hooks/use-action.js'
@@ -30,6 +31,7 @@ export function Header({ error }: { readonly error: Error | null }) {
         </a>
       </nav>
       <Verdict error={error} />
+      {session.tag && <TagNote tag={session.tag} />}
       <Segments
         label="Time zone"
         options={{ local: 'Local', utc: 'UTC' }}
@@ -43,6 +45,15 @@ export function Header({ error }: { readonly error: Error | null }) {
       )}
       <Failure error={logOut.error} />
     </header>
+  )
+}
+
+function TagNote({ tag }: { readonly tag: TokenTag }) {
+  const pairs = pairsOf(tag)
+  return (
+    <span className="muted" title={`This token sees only the series with ${pairs.join(' or ')}`}>
+      Only {pairs.length === 1 ? pairs[0] : `${pairs.length} values of ${tag.key}`}
+    </span>
   )
 }
 

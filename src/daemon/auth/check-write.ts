@@ -1,8 +1,8 @@
-/** Checks whether an identity may write to a database. Returns null, or InfluxDB's 403 text. */
+/** Checks whether an identity may write to a database. Returns null, or InfluxDB's 403 text. The write must get the identity's `tagOf`. */
 
 import type { MetaState } from '../../engine/index.js'
 import { currentIdentity, type Identity, nameOf } from './identity.js'
-import { may } from './may.js'
+import { may, mayWithinTag } from './may.js'
 
 interface Place {
   readonly database: string
@@ -14,7 +14,7 @@ export function checkWrite(identity: Identity, place: Place, meta: MetaState): s
   const { database } = place
   const current = currentIdentity(identity, meta)
   const policy = place.retentionPolicy || meta.databases.get(database)?.defaultRetentionPolicy
-  if (current !== null && may(current, 'append', database, meta, policy)) {
+  if (current !== null && mayWithinTag(current, 'append', database, meta, policy)) {
     const owner = current.kind === 'token' ? findOwner(place, meta) : null
     if (owner === null || may(current, 'write', database, meta, policy)) return null
     return `${quoted(nameOf(identity))} token is not authorized to write to the retention policy of ${owner}; that needs the scope write:${database}`

@@ -6,8 +6,8 @@ import { isSuspended } from './identity.js'
 export function hashedTokensOf(meta: MetaState): HashedToken[] {
   const nowMs = Date.now()
   return (meta.tokens ?? []).flatMap((stored) => {
-    const { name, sha256, scopes, expiresMs, isWithoutTasks, description, user, permissions } = stored
-    const details = { description, user, permissions, ...(isSuspended(stored, meta) && { inactive: true }) }
+    const { name, sha256, scopes, expiresMs, isWithoutTasks, description, user, permissions, tag } = stored
+    const details = { description, user, permissions, tag, ...(isSuspended(stored, meta) && { inactive: true }) }
     const token = { name, sha256, scopes, ...(isWithoutTasks && { without_tasks: true }), ...details }
     if (expiresMs === undefined) return token
     const lifeS = Math.floor((expiresMs - nowMs) / 1000)

@@ -1,6 +1,7 @@
 /** Who has sent a request, with the privileges that held at the login. */
 
-import { findToken, type MetaState, type Token, type User } from '../../engine/index.js'
+import { isDeepStrictEqual } from 'node:util'
+import { type AllowedTag, findToken, type MetaState, type Token, type User } from '../../engine/index.js'
 
 export type Login = { readonly kind: 'user'; readonly user: User } | { readonly kind: 'token'; readonly token: Token }
 
@@ -17,11 +18,18 @@ export function nameOf(identity: Identity): string {
   return identity.kind === 'user' ? identity.user.name : ''
 }
 
+/** Undefined unless the identity is a token with a tag. */
+export function tagOf(identity: Identity): AllowedTag | undefined {
+  return identity.kind === 'token' ? identity.token.tag : undefined
+}
+
 /** The identity with the privileges of `meta`; null when the login no longer holds. */
 export function currentIdentity(identity: Identity, meta: MetaState): Identity | null {
   if (identity.kind === 'token') {
     const token = findToken(meta, identity.token.sha256)
-    return token === undefined || isExpired(token) || isSuspended(token, meta) ? null : { kind: 'token', token }
+    if (token === undefined || isExpired(token) || isSuspended(token, meta)) return null
+    // A request keeps the tag of its login, and the value may belong to another token by now.
+    return isDeepStrictEqual(token.tag, identity.token.tag) ? { kind: 'token', token } : null
   }
   if (identity.kind !== 'user') return identity
   const user = meta.users.get(identity.user.name)

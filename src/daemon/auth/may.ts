@@ -1,6 +1,14 @@
 /** The one function that decides all access. Routes, statements and listeners ask it, and only word the refusal themselves. */
 
-import { bucketIdsIn, type Database, hasCopies, type MetaState, type Token, type User } from '../../engine/index.js'
+import {
+  bucketIdsIn,
+  type Database,
+  hasCopies,
+  type MetaState,
+  type Scope,
+  type Token,
+  type User,
+} from '../../engine/index.js'
 import type { Identity } from './identity.js'
 
 /** `append` writes points, and `write` also removes them. `see` learns the name and the size of the database. */
@@ -64,6 +72,20 @@ export function may(
     isInScope(identity.token, action, database) ||
     coversBuckets(identity.token, action, meta!.databases.get(database), policy)
   )
+}
+
+/**
+ * As `may`, but a token with a tag has the rights of its `tag_` scopes. `may` refuses it everything. Call this only where `tagOf` goes to
+ * the engine with the request.
+ */
+export const mayWithinTag = ((identity: Identity, ...rest: [DatabaseAction, string, MetaState]) =>
+  may(withPlainScopes(identity), ...rest)) as typeof may
+
+function withPlainScopes(identity: Identity): Identity {
+  if (identity.kind !== 'token' || identity.token.tag === undefined) return identity
+  const { name, sha256, createdMs, scopes } = identity.token
+  const plain = scopes.flatMap((scope) => (/^tag_((?:append|read):.*)/s.exec(scope)?.[1] as Scope) ?? [])
+  return { kind: 'token', token: { name, sha256, createdMs, scopes: plain } }
 }
 
 function isOfServer(action: string): action is ServerAction {

@@ -16,9 +16,26 @@ import {
   requiredPrivileges,
   type Statement,
 } from '../../engine/index.js'
-import { currentIdentity, type Identity, nameOf } from './identity.js'
-import { may } from './may.js'
+import { currentIdentity, type Identity, nameOf, tagOf } from './identity.js'
+import { may, mayWithinTag } from './may.js'
 import { followsVersion2, mayOnBucket, privilegesOfVersion2 } from './rights-of-version-2.js'
+
+/** All that a token with a tag may run. These statements know series only from the catalog, and show no sizes. */
+const STATEMENTS_WITHIN_TAG: ReadonlySet<Statement['kind']> = new Set([
+  'select',
+  'show-databases',
+  'show-retention-policies',
+  'show-measurements',
+  'show-series',
+  'show-tag-keys',
+  'show-tag-values',
+  'show-field-keys',
+  'show-series-cardinality',
+  'show-measurement-cardinality',
+  'show-tag-key-cardinality',
+  'show-tag-values-cardinality',
+  'show-field-key-cardinality',
+])
 
 /** null when everything is allowed. */
 export function authorizerOf(identity: Identity, users: { readonly meta: MetaState }): QueryAuthorizer | null {
@@ -38,7 +55,7 @@ export function visibilityOf(identity: Identity, users: { readonly meta: MetaSta
   return (database) => may(identity, 'see', database, users.meta)
 }
 
-/** As `authorizerOf`, for SQL and Flux, which learn their databases only while they are planned. */
+/** As `authorizerOf`, for SQL, which learns its databases only while it is planned. It refuses a token with a tag. */
 export function databaseAuthorizerOf(identity: Identity, users: { readonly meta: MetaState }): FluxAuthorizer | null {
   if (identity.kind === 'unrestricted') return null
   const current = (): Identity => {
@@ -51,6 +68,18 @@ export function databaseAuthorizerOf(identity: Identity, users: { readonly meta:
     mayWrite: (database, retentionPolicy = '') =>
       mayOnBucket(current(), 'to', { database, retentionPolicy }, users.meta) ??
       may(current(), 'write', database, users.meta, retentionPolicy),
+  }
+}
+
+/** As `databaseAuthorizerOf`, but a token with a tag reads its series. */
+export function fluxAuthorizerOf(identity: Identity, users: { readonly meta: MetaState }): FluxAuthorizer | null {
+  const authorizer = databaseAuthorizerOf(identity, users)
+  const tag = tagOf(identity)
+  if (authorizer === null || tag === undefined) return authorizer
+  return {
+    ...authorizer,
+    tag,
+    mayRead: (database) => mayWithinTag(requireCurrent(identity, users.meta), 'read', database, users.meta),
   }
 }
 
@@ -80,6 +109,7 @@ function bootstrapAuthorizer(users: { readonly meta: MetaState }): QueryAuthoriz
 function loginAuthorizer(login: Identity, users: { readonly meta: MetaState }): QueryAuthorizer {
   let identity = login
   return {
+    tag: tagOf(login),
     checkStatements: (statements, database, retentionPolicy = '') => {
       identity = requireCurrent(login, users.meta)
       if (may(identity, 'admin')) return
@@ -94,8 +124,8 @@ function loginAuthorizer(login: Identity, users: { readonly meta: MetaState }): 
     isDatabaseVisible: (database) =>
       followsVersion2(identity, users.meta) && !may(identity, 'admin')
         ? mayReadMapped(identity, database, users.meta)
-        : may(identity, 'see', database, users.meta),
-    mayRead: (database, policy) => may(identity, 'read', database, users.meta, policy),
+        : mayWithinTag(identity, 'see', database, users.meta),
+    mayRead: (database, policy) => mayWithinTag(identity, 'read', database, users.meta, policy),
   }
 }
 
@@ -105,6 +135,7 @@ function missingPrivilege(
   defaults: BucketPlace,
   meta: MetaState,
 ): string | null {
+  if (tagOf(identity) !== undefined && !STATEMENTS_WITHIN_TAG.has(statement.kind)) return 'a token without a tag'
   for (const needed of (followsVersion2(identity, meta) ? privilegesOfVersion2 : requiredPrivileges)(statement)) {
     if (needed.kind === 'admin') return 'admin privilege'
     const database = needed.database || defaults.database || (needed.fallback ?? '')
@@ -113,11 +144,11 @@ function missingPrivilege(
       retentionPolicy === ''
         ? defaults.retentionPolicy || meta.databases.get(database)?.defaultRetentionPolicy
         : retentionPolicy
-    if (may(identity, needed.privilege === 'READ' ? 'read' : 'write', database, meta, policy)) continue
+    if (mayWithinTag(identity, needed.privilege === 'READ' ? 'read' : 'write', database, meta, policy)) continue
     if (listsMappings(statement) && mayReadMapped(identity, database, meta)) continue
     return hasCopies(meta, database) ? 'admin privilege' : `${needed.privilege} on ${database}`
   }
-  return may(identity, statement.kind === 'show-databases' ? 'collect' : 'query') ? null : 'READ or WRITE'
+  return mayWithinTag(identity, statement.kind === 'show-databases' ? 'collect' : 'query') ? null : 'READ or WRITE'
 }
 
 function listsMappings(statement: Statement): boolean {
@@ -127,7 +158,7 @@ function listsMappings(statement: Statement): boolean {
 
 function mayReadMapped(identity: Identity, database: string, meta: MetaState): boolean {
   return mappingsIn(meta, database).some(({ bucket }) =>
-    may(identity, 'read', bucket.database.name, meta, bucket.policy.name),
+    mayWithinTag(identity, 'read', bucket.database.name, meta, bucket.policy.name),
   )
 }
 

@@ -2,6 +2,7 @@
 
 import {
   NAME_COUNT_MAX,
+  pairsOf,
   type TokenAdmin,
   type TokenDocument,
   type TokenOrder,
@@ -26,12 +27,16 @@ import { hashTokenValue, isTokenValue, makeTokenValue } from './token-value.js'
 const NAME = /^(?!hb_)[\p{L}\p{N}_][\p{L}\p{N}_.@-]{0,63}$/u
 const SCOPE =
   /^(?:monitor|backup|admin|read-all|write-all|(?:append|read|write):[^\p{Cc}/]{1,255}|(?:read|write)-bucket:[\da-f]{16})$/u
+/** An order may also have the stored form, which a copy of a token has. */
+const SCOPE_WITH_TAG = /^(?:tag_)?(?:append|read):[^\p{Cc}/]{1,255}$/u
+/** No series has a tag that is empty, or ends with a backslash. */
+const TAG_PART = /^[^\p{Cc}\p{Cs}]+(?<!\\)$/u
 const PERMISSION = /^(?:read|write):[a-zA-Z]{1,32}(?:\/[\da-f]{16})?$/
 const SHA256 = /^[A-Za-z0-9+/]{43}=$/
 /** An order is one entry of the Raft log, so its names times its scopes are bounded too. */
 const SCOPES_CHARACTERS_MAX = 1000
-/** For an order of one token that names its buckets by ID, as those of InfluxDB 2.x do. */
-const BUCKET_SCOPES_CHARACTERS_MAX = 64_000
+/** For an order of one token that lists the values of a tag, or buckets by ID, as those of InfluxDB 2.x do. */
+const LISTED_CHARACTERS_MAX = 64_000
 const DESCRIPTION_LENGTH_MAX = 4096
 const LIFE_S_MAX = 36_500 * 86_400
 
@@ -44,10 +49,12 @@ export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = 
       const fault = checkOrder(order)
       if (fault !== null) throw new HyperbyteError('invalid', fault)
       const { names, expires_in_s: lifeS, value, hashes } = order
-      const scopes = [...new Set(order.scopes)] as Scope[]
+      const tag = order.tag && { key: order.tag.key, values: [...new Set(order.tag.values)] }
+      const scopes = [...new Set(tag ? order.scopes.map(asTagScope) : order.scopes)] as Scope[]
       const createdMs = Date.now()
       const shared = {
         scopes,
+        ...(tag && { tag }),
         createdMs,
         ...(lifeS && { expiresMs: createdMs + Math.round(lifeS * 1000) }),
         ...(order.without_tasks && { isWithoutTasks: true as const }),
@@ -58,7 +65,8 @@ export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = 
       }
       const values = names.map(() => value ?? makeTokenValue())
       const tokens = names.map((name, i) => ({ name, sha256: hashes?.[i] ?? hashTokenValue(values[i]), ...shared }))
-      onChange(`token create ${scopes.map((scope) => `--allow ${scope}`).join(' ')} ${names.join(' ')}`)
+      const flags = [...scopes.map((scope) => `--allow ${scope}`), ...pairsOf(tag).map((pair) => `--tag ${pair}`)]
+      onChange(`token create ${flags.join(' ')} ${names.join(' ')}`)
       await engine.applyMeta({ kind: 'create-tokens', tokens })
       return {
         tokens: tokens.map((token, i) => ({
@@ -95,9 +103,9 @@ function tasksOf(token: Token, meta: MetaState) {
 /** The order may be any JSON object. A misspelled key must not give a token that never expires. */
 function checkOrder(order: TokenOrder): string | null {
   const { names, scopes, expires_in_s: lifeS, value, hashes, without_tasks: isWithoutTasks = false, ...others } = order
-  const { inactive = false, description = '', user = '', permissions = [], ...rest } = others
+  const { inactive = false, description = '', user = '', permissions = [], tag, ...rest } = others
   if (Object.keys(rest).length > 0)
-    return 'only the keys names, scopes, expires_in_s, without_tasks, value, hashes, inactive, description, user and permissions are allowed'
+    return 'only the keys names, scopes, tag, expires_in_s, without_tasks, value, hashes, inactive, description, user and permissions are allowed'
   if (typeof isWithoutTasks !== 'boolean') return 'without_tasks must be true or false'
   if (typeof inactive !== 'boolean') return 'inactive must be true or false'
   if (typeof user !== 'string' || typeof description !== 'string' || description.length > DESCRIPTION_LENGTH_MAX)
@@ -110,13 +118,15 @@ function checkOrder(order: TokenOrder): string | null {
   }
   if (names.length > NAME_COUNT_MAX) return `create at most ${NAME_COUNT_MAX} tokens at once`
   if (new Set(names).size < names.length) return 'a name is given twice'
-  if (!isListOf(SCOPE, scopes) && !(hasPermissions && isEmptyList(scopes))) {
+  const tagFault = tag === undefined ? null : checkTag(order)
+  if (tagFault !== null) return tagFault
+  if (tag === undefined && !isListOf(SCOPE, scopes) && !(hasPermissions && isEmptyList(scopes))) {
     return 'each scope must be append:DATABASE, read:DATABASE, write:DATABASE, read-all, write-all, monitor, backup or admin, without a retention policy'
   }
-  const isOfVersion2 = names.length === 1 && (hasPermissions || scopes.some((scope) => bucketOfScope(scope) !== null))
-  const lengthMax = isOfVersion2 ? BUCKET_SCOPES_CHARACTERS_MAX : SCOPES_CHARACTERS_MAX
-  if ([...scopes, ...permissions].join().length > lengthMax)
-    return `the scopes of a token can have at most ${lengthMax} characters`
+  const hasList = tag !== undefined || hasPermissions || scopes.some((scope) => bucketOfScope(scope) !== null)
+  const lengthMax = names.length === 1 && hasList ? LISTED_CHARACTERS_MAX : SCOPES_CHARACTERS_MAX
+  if ([...scopes, ...permissions, ...pairsOf(tag)].join().length > lengthMax)
+    return `the scopes ${tag ? 'and tags ' : ''}of a token can have at most ${lengthMax} characters`
   if (lifeS !== undefined && !(typeof lifeS === 'number' && lifeS >= 1 && lifeS <= LIFE_S_MAX)) {
     return 'the expiry must be between 1s and 36500d'
   }
@@ -128,6 +138,19 @@ function checkOrder(order: TokenOrder): string | null {
   if (names.length > 1) return 'a value belongs to one token: give one name'
   if (typeof value === 'string' && isTokenValue(value)) return null
   return 'the value must have 32 to 1024 ASCII characters, without spaces and colons'
+}
+
+function checkTag({ tag, scopes, permissions }: TokenOrder): string | null {
+  const { key, values, ...rest } = Object(tag)
+  if (Object.keys(rest).length > 0 || !isListOf(TAG_PART, [key]) || !isListOf(TAG_PART, values))
+    return 'the tag needs a key and at least one value; none of them may be empty, have a control character, or end with a backslash'
+  if (permissions !== undefined || !isListOf(SCOPE_WITH_TAG, scopes))
+    return 'a token with a tag can have only the scopes read:DATABASE and append:DATABASE'
+  return null
+}
+
+function asTagScope(scope: string): string {
+  return scope.startsWith('tag_') ? scope : `tag_${scope}`
 }
 
 function isEmptyList(list: unknown): boolean {
@@ -146,6 +169,7 @@ function describe(token: Token, meta: MetaState): TokenDocument {
   return {
     name,
     scopes,
+    ...(token.tag && { tag: token.tag }),
     missing_databases: [...named].filter((database) => !meta.databases.has(database)),
     created: new Date(createdMs).toISOString(),
     expires: expiresMs === undefined ? null : new Date(expiresMs).toISOString(),

@@ -57,6 +57,7 @@ export function refusalOfBug(error: unknown): Refusal {
 /** InfluxDB's clients match these messages, so they do not change. */
 const CAUSE_OF_MESSAGE: readonly (readonly [RegExp, RefusalCause])[] = [
   [/^(?:partial write|no point was stored): field type conflict/, 'type'],
+  [/^(?:partial write|no point was stored): tag not allowed/, 'privilege'],
   [/^(?:partial write: |no point was stored: )?(?:max-[a-z-]+ |memory\.)limit exceeded/, 'limit'],
   [/^(?:partial write: |no point was stored: )?points beyond retention policy/, 'retention'],
 ]

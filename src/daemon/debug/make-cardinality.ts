@@ -2,7 +2,7 @@
 
 import type { DebugCardinality, DebugDocuments, DebugParams } from '../../client/documents/debug-documents.js'
 import { DAY_MS } from '../../engine/client.js'
-import type { Engine } from '../../engine/index.js'
+import { type Engine, listColumns } from '../../engine/index.js'
 import { type DocumentContext, numberParam } from './document-context.js'
 
 export function makeCardinality(
@@ -34,7 +34,7 @@ export function makeCardinality(
 }
 
 function topValues(engine: Engine, database: string, measurement: string): DebugCardinality['top_values'] {
-  const { tags } = engine.observe.columns(database, measurement)
+  const { tags } = listColumns(engine.catalog, database, measurement)
   return tags
     .flatMap(({ name: key, values }) => values.map(({ value, seriesCount }) => ({ key, value, series: seriesCount })))
     .sort((a, b) => b.series - a.series)

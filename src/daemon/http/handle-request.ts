@@ -5,8 +5,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { HyperbyteError, hasAdminLogin, isVersion2 } from '../../engine/index.js'
 import { PAGE_REFUSAL, type PageAccess, pageAccessOf } from '../auth/foreign-pages.js'
-import { type Identity, nameOf } from '../auth/identity.js'
-import { may, SERVER_ACTIONS, type ServerAction } from '../auth/may.js'
+import { type Identity, nameOf, tagOf } from '../auth/identity.js'
+import { mayWithinTag, SERVER_ACTIONS, type ServerAction } from '../auth/may.js'
 import { isLoginOfVersion1 } from '../auth/rights-of-version-2.js'
 import { refusalOfBug, type Use } from '../clients/refusal.js'
 import type { FaultBoard } from '../faults/fault-board.js'
@@ -160,8 +160,13 @@ async function serveAuthenticated(context: ServerContext, exchange: Exchange, ro
   exchange.isToken = identity.kind === 'token'
   if (isV2Path(exchange.path) && isLoginOfVersion1(identity, context.engine.catalog.meta))
     refuseUnread(exchange, 401, 'a login for 1.x works at /write and /query; this route needs a token')
-  else if (may(identity, action)) await serveKnown(context, exchange, route, identity)
+  else if (tagOf(identity) !== undefined && !route.takesTag) refuseUnread(exchange, 403, describeTagRefusal(exchange))
+  else if (mayWithinTag(identity, action)) await serveKnown(context, exchange, route, identity)
   else refuseUnread(exchange, 403, describeRefusal(exchange, route, action))
+}
+
+function describeTagRefusal({ user }: Exchange): string {
+  return `the token ${user} has a tag, so it works only for writes, InfluxQL, Flux and remote read`
 }
 
 function describeRefusal({ user, isToken }: Exchange, route: Route, action: ServerAction): string {

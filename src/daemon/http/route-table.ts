@@ -62,6 +62,8 @@ export interface Route {
   readonly access: 'public' | 'credentials' | 'monitoring' | 'ping' | 'own'
   /** A client must be allowed this action before `serve` runs. */
   readonly action: ServerAction | ((exchange: Exchange, settings: HttpSettings) => ServerAction)
+  /** `serve` keeps a token with a tag within its series. All other routes refuse such a token. */
+  readonly takesTag?: true
   /** Replaces the usual message for a user who is no admin. */
   readonly refusal?: string
   /** Decides which counters and limits apply. `statement` has the rate limit of queries, and is `other` for the rest. */
@@ -77,6 +79,7 @@ const PING: Route = {
   methods: ['GET', 'HEAD'],
   access: 'ping',
   action: 'ping',
+  takesTag: true,
   kind: 'ping',
   serve: (context, exchange) => {
     context.metrics.counts.pingCount++
@@ -138,7 +141,7 @@ function statement(methods: readonly string[], serve: Route['serve']): Route {
 
 function write(kind: Route['kind'], readTarget: typeof readV1Target): Route {
   const serve: Route['serve'] = (context, exchange, identity) => serveWrite(context, exchange, identity, readTarget)
-  return { methods: ['POST', 'OPTIONS'], access: 'credentials', action: 'collect', kind, serve }
+  return { methods: ['POST', 'OPTIONS'], access: 'credentials', action: 'collect', takesTag: true, kind, serve }
 }
 
 /** For a route whose code loads with its first request. */
@@ -197,17 +200,31 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v3/write_lp', write('write', readV3Target)],
   [
     '/api/v1/prom/write',
-    { methods: ['POST'], access: 'credentials', action: 'collect', kind: 'throttled-write', serve: servePromWrite },
+    {
+      methods: ['POST'],
+      access: 'credentials',
+      action: 'collect',
+      takesTag: true,
+      kind: 'throttled-write',
+      serve: servePromWrite,
+    },
   ],
   [
     '/api/v1/prom/read',
-    { methods: ['POST'], access: 'credentials', action: 'query', kind: 'query', serve: servePromRead },
+    { methods: ['POST'], access: 'credentials', action: 'query', takesTag: true, kind: 'query', serve: servePromRead },
   ],
   ['/api/v2/delete', statement(['POST'], serveDelete)],
   ...resources('', ['GET', 'POST']),
   [
     '/query',
-    { methods: ['GET', 'POST', 'OPTIONS'], access: 'credentials', action: 'collect', kind: 'query', serve: serveQuery },
+    {
+      methods: ['GET', 'POST', 'OPTIONS'],
+      access: 'credentials',
+      action: 'collect',
+      takesTag: true,
+      kind: 'query',
+      serve: serveQuery,
+    },
   ],
   [
     '/sql',
@@ -219,6 +236,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
       methods: ['POST', 'OPTIONS'],
       access: 'credentials',
       action: 'query',
+      takesTag: true,
       kind: 'query',
       serve: async (context, exchange, identity) => {
         if (context.settings.isFluxEnabled)
@@ -238,6 +256,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
       methods: ['GET', 'POST', 'DELETE'],
       access: 'own',
       action: 'ping',
+      takesTag: true,
       kind: 'other',
       serve: lazy(async () => (await import('./routes/session.js')).serveSession),
     },
@@ -291,12 +310,12 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v1/jobs/cancel', control(['POST'], serveCancelJob)],
   ['/api/v1/statements', api('monitor', ['GET'], serveStatements)],
   ['/api/v1/statements/forget', control(['POST'], serveForgetStatements)],
-  ['/api/v1/measurements', api('statistics', ['GET'], serveMeasurements)],
-  ['/api/v1/columns', api('statistics', ['GET'], serveColumns)],
+  ['/api/v1/measurements', { ...api('statistics', ['GET'], serveMeasurements), takesTag: true }],
+  ['/api/v1/columns', { ...api('statistics', ['GET'], serveColumns), takesTag: true }],
   [EFFECT_PATH, { ...api('query', ['POST'], serveEffect), kind: 'statement' }],
   ['/api/v1/faults', control(['GET', 'POST', 'DELETE'], serveFaults)],
   ['/api/v1/compact', control(['POST'], serveCompact)],
-  ['/health', { methods: ['GET'], access: 'ping', action: 'ping', kind: 'other', serve: serveHealth }],
+  ['/health', { methods: ['GET'], access: 'ping', action: 'ping', takesTag: true, kind: 'other', serve: serveHealth }],
   ['/health/ready', READY],
   ['/ready', READY],
 ])

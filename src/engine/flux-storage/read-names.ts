@@ -118,7 +118,7 @@ async function visitSeries(
       ? index.ordinalsOf(measurement)
       : await pace.run(index.seriesMatching(measurement, condition, () => false))
   // The policy has the measurement, so that is enough. A search could have to fetch cold files.
-  const isKnown = condition === null && tagKeys.length === 0 && coversPolicy(read)
+  const isKnown = condition === null && tagKeys.length === 0 && !catalog.isNarrowed && coversPolicy(read)
   const present = (series: Uint32Array) => seriesInTime(catalog, [table], series, read.selection.range, pace)
   const readers = tagKeys.map((key) => index.tagReader(measurement, key))
   const valueCount = tagKeys.length === 1 ? index.tagValueCount(measurement, tagKeys[0]) : matching.length

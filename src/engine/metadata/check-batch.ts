@@ -118,6 +118,11 @@ interface Conflict extends Field {
   readonly known: FieldType
 }
 
+/** In InfluxDB's words. */
+export function describeTypeConflict(measurement: string, { name, type, known }: Conflict): string {
+  return `field type conflict: input field "${name}" on measurement "${measurement}" is type ${type}, already exists as type ${known}`
+}
+
 /** The last schema that had all fields of a shape with their types. Neither ever changes, so the verdict needs no invalidation. */
 const coveringSchemas = new WeakMap<Shape, Schema>()
 /** For one batch. Rows with optional fields have a shape each, which never comes again. */
@@ -181,11 +186,9 @@ class Group {
     return null
   }
 
-  refuse(measurement: string, { name, type, known }: Conflict): void {
+  refuse(measurement: string, conflict: Conflict): void {
     this.refusedCount++
-    this.reason ||=
-      `field type conflict: input field "${name}" on measurement "${measurement}" is type ${type}, ` +
-      `already exists as type ${known}`
+    this.reason ||= describeTypeConflict(measurement, conflict)
   }
 
   listNewTypes(retentionPolicy: string, entries: ScopeTypes[]): void {

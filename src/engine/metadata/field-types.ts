@@ -97,6 +97,12 @@ export class FieldTypes {
     return this.#pool.unite(runs.filter(hasRows).map(({ fields }) => fields))
   }
 
+  /** The type of the field in the last shard group that has it, even if the measurement is dormant there. */
+  newestTypeOf(retentionPolicy: string, measurement: string, field: string): FieldType | undefined {
+    const runs = this.#policies.get(retentionPolicy)?.tables.get(measurement)?.runs
+    return runs?.findLast(({ fields }) => fields.has(field))?.fields.get(field)
+  }
+
   /** The shard groups that `range` touches and that have rows of the measurement, ascending. */
   groupsWithRows(retentionPolicy: string, measurement: string, range: TimeRange): TimeRange[] {
     return this.#runsIn(retentionPolicy, measurement, range)

@@ -22,6 +22,7 @@ import type { ContinuousRun } from './continuous-run.js'
 import type { MaterializedView, ViewCommand } from './materialized-view.js'
 import type { RemovedRows } from './removed-rows.js'
 import type { RepairCommand, RepairList } from './repair.js'
+import type { AllowedTag } from './series/allowed-tag.js'
 import type { ShardDurations } from './shard-durations.js'
 import type { Task, TaskCommand } from './tasks.js'
 import type { TelegrafCommand, TelegrafConfig } from './telegraf-configs.js'
@@ -104,6 +105,8 @@ export interface User {
 
 export type Scope =
   | `${'append' | 'read' | 'write'}:${string}`
+  /** For the series with the token's `tag`. Code that does not know tags matches neither, and so refuses the token. */
+  | `tag_${'append' | 'read'}:${string}`
   | `${'read' | 'write'}-bucket:${string}`
   | 'read-all'
   | 'write-all'
@@ -117,6 +120,8 @@ export interface Token {
   readonly sha256: string
   /** Only `append` outlives its database, so that collectors work again after a restore. */
   readonly scopes: readonly Scope[]
+  /** A token with a tag has only `tag_` scopes, and no permissions. The tag never changes. */
+  readonly tag?: AllowedTag
   readonly createdMs: number
   /** Absent: it never expires. */
   readonly expiresMs?: number
@@ -198,6 +203,8 @@ export const ENDED_ACCESS_LEVEL = 11
 export const RESTORING_LEVEL = 11
 /** From this level on, all nodes on ClickHouse can forget the types of a measurement in some of its shard groups. */
 export const FREED_TYPES_LEVEL = 11
+/** From this level on, all nodes know tokens with a tag. */
+export const TAG_TOKENS_LEVEL = 11
 /** From this level on, a task keeps 100 runs instead of 10. */
 export const KEPT_RUNS_LEVEL = 11
 /** From this level on, all nodes obey the mark of a move. */

@@ -2,7 +2,7 @@
 
 export interface Refusal {
   /**
-   * `series`: the row would exceed a limit. `field-type`: a field has another type in its shard group. `retention`: the points
+   * `series`: the row would exceed a limit, or its token does not allow it. `field-type`: a field has another type in its shard group. `retention`: the points
    * are too old for the policy, or outside its write limits.
    */
   readonly kind: 'series' | 'field-type' | 'retention'

@@ -45,7 +45,7 @@ export function withoutOwner(meta: MetaState, name: string): MetaState {
 
 /** Whether the token may read or delete points of the database by its name. */
 export function hasScopeOn({ scopes }: Token, database: string): boolean {
-  return scopes.includes(`read:${database}`) || scopes.includes(`write:${database}`)
+  return (['read', 'tag_read', 'write'] as const).some((kind) => scopes.includes(`${kind}:${database}`))
 }
 
 /** A later database of the same name is another one. So `read` ends, `write` becomes `append`, and a token without any right is removed. */
@@ -53,7 +53,7 @@ export function withoutScopesOn({ tokens = NO_TOKENS, ...meta }: MetaState, data
   const left = tokens.flatMap((token) => {
     if (!hasScopeOn(token, database)) return token
     const scopes = token.scopes
-      .filter((scope) => scope !== `read:${database}`)
+      .filter((scope) => scope !== `read:${database}` && scope !== `tag_read:${database}`)
       .map((scope): Scope => (scope === `write:${database}` ? `append:${database}` : scope))
     return scopes.length > 0 || token.permissions?.length ? { ...token, scopes: [...new Set(scopes)] } : []
   })
@@ -71,6 +71,10 @@ export function withLoginChange<Login extends Pick<Token, 'isInactive' | 'logout
     ...((isInactive ?? before) && { isInactive: true }),
     ...(isLoggedOut && { logoutCount: (login.logoutCount ?? 0) + 1 }),
   } as Login
+}
+
+export function hasTagTokens({ tokens = NO_TOKENS }: Pick<MetaState, 'tokens'>): boolean {
+  return tokens.some(({ tag }) => tag !== undefined)
 }
 
 export function hasToken({ tokens = NO_TOKENS }: MetaState, name: string): boolean {
@@ -153,7 +157,7 @@ function indexOf(tokens: readonly Token[]): TokenIndex {
 }
 
 /** As JSON, in which the keys, the hash and the times take 132 bytes. */
-function bytesOf({ name, scopes, permissions = [], description = '' }: Token): number {
-  const fixedBytes = 132 + Buffer.byteLength(name + description)
+function bytesOf({ name, scopes, permissions = [], description = '', tag }: Token): number {
+  const fixedBytes = 132 + Buffer.byteLength(name + description + (tag ? JSON.stringify({ tag }) : ''))
   return [...scopes, ...permissions].reduce((sum, text) => sum + Buffer.byteLength(text) + 3, fixedBytes)
 }

@@ -1,7 +1,13 @@
 /** Plans how access ends with a user, a database or a logout. The commands in older Raft logs keep their meaning. */
 
 import { HyperbyteError } from '../domain/errors.js'
-import { ENDED_ACCESS_LEVEL, FIRST_LEVEL, type MetaCommand, type MetaState } from '../metadata/meta-state.js'
+import {
+  ENDED_ACCESS_LEVEL,
+  FIRST_LEVEL,
+  type MetaCommand,
+  type MetaState,
+  TAG_TOKENS_LEVEL,
+} from '../metadata/meta-state.js'
 import { hasScopeOn } from '../metadata/tokens.js'
 
 interface AccessState {
@@ -41,6 +47,12 @@ export function checkLogout(state: AccessState): void {
   )
 }
 
-function isKnownToAll({ meta, options }: AccessState): boolean {
-  return options.agreement === undefined || (meta.level ?? FIRST_LEVEL) >= ENDED_ACCESS_LEVEL
+/** Throws `unsupported` when an older node would refuse the token, and would not end its scopes with their database. */
+export function checkTagTokens(state: AccessState): void {
+  if (!isKnownToAll(state, TAG_TOKENS_LEVEL))
+    throw new HyperbyteError('unsupported', `${UNTIL_UPGRADE}, a token cannot have a tag`)
+}
+
+function isKnownToAll({ meta, options }: AccessState, level = ENDED_ACCESS_LEVEL): boolean {
+  return options.agreement === undefined || (meta.level ?? FIRST_LEVEL) >= level
 }

@@ -16,6 +16,7 @@ import { applyAgreedCommand, applyMetaCommand } from '../metadata/apply-meta-com
 import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
 import { keepShardDurations } from '../metadata/shard-durations.js'
+import { hasTagTokens } from '../metadata/tokens.js'
 import { hasClosedRollups } from '../metadata/view-changes.js'
 import type { Feature } from '../registry/directory-format.js'
 import type { MetaChange } from '../registry/meta-change.js'
@@ -26,7 +27,7 @@ import type { MetadataNote } from '../state/redo/redo-note.js'
 import { forgetDatabase, forgetSeries, takeTypeChanges } from '../state/stored-facts.js'
 import { NO_SERIES } from '../wal/series-keys.js'
 import { encodeRecord, type WalRecord } from '../wal/wal-record.js'
-import { checkLogout, planRevocations, withEndedScopes } from './end-access.js'
+import { checkLogout, checkTagTokens, planRevocations, withEndedScopes } from './end-access.js'
 import type { RowDeletions } from './row-deletions.js'
 import { SnapshotRoom } from './snapshot-room.js'
 import { startView } from './start-view.js'
@@ -159,6 +160,7 @@ export class MetadataChanges {
   /** Adds what only this engine knows, so that the command alone determines its result. */
   #complete(command: MetaCommand): MetaCommand {
     if ('isLoggedOut' in command) checkLogout(this.#state)
+    if (command.kind === 'create-tokens' && hasTagTokens(command)) checkTagTokens(this.#state)
     if (command.kind === 'drop-database' && !this.isReplaced(command.name))
       return withEndedScopes(this.#state, command.name)
     if (command.kind === 'create-view') return startView(this.#state, command)
@@ -332,5 +334,6 @@ export class MetadataChanges {
 /** What a program must know to obey this metadata. */
 function featuresOf(meta: MetaState): Feature[] {
   const features: Feature[] = hasClosedRollups(meta) ? ['closed-rollups'] : []
+  if (hasTagTokens(meta)) features.push('tag-tokens')
   return meta.move === undefined ? features : [...features, 'moves']
 }

@@ -7,7 +7,6 @@
 import { REFUSAL_TEXTS } from '../disk/disk-refusal.js'
 import { STALL_TEXT } from '../disk/stall-watch.js'
 import type { TableName } from '../domain/table-name.js'
-import { ALL_TIME } from '../domain/time-range.js'
 import type { RetentionPolicy } from '../metadata/meta-state.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import { SelfReports } from '../query/self-report.js'
@@ -49,18 +48,6 @@ export interface MeasurementInsight extends StoredTotals {
   readonly seriesCount: number
 }
 
-export interface TagInsight {
-  readonly name: string
-  readonly valueCount: number
-  /** The values with the most series, largest first. */
-  readonly values: readonly { readonly value: string; readonly seriesCount: number }[]
-}
-
-export interface ColumnsInsight {
-  readonly fields: readonly { readonly name: string; readonly types: readonly string[] }[]
-  readonly tags: readonly TagInsight[]
-}
-
 export interface Expiry {
   readonly database: string
   readonly retentionPolicy: string
@@ -92,8 +79,6 @@ export interface EngineInsight {
   shardSizes(groups: readonly ShardGroup[]): readonly (ShardGroup & FileTotals)[]
   /** Empty when there is no such policy. Without `names`, all of its measurements. */
   measurements(database: string, retentionPolicy: string, names?: readonly string[]): readonly MeasurementInsight[]
-  /** Empty when there is no such measurement. Reads the tags of a limited number of series, which may be of any policy. */
-  columns(database: string, measurement: string, onlyPolicy?: string): ColumnsInsight
   statements(countMax: number): readonly StatementInfo[]
   /** The reports behind SHOW STATS and SHOW DIAGNOSTICS. Other parts of the server add theirs here. */
   readonly reports: SelfReports
@@ -107,9 +92,6 @@ export interface InsightSources extends CountingParts, InspectedParts {
 
 /** Planning merges sorts the files of every shard group, which takes 10 ms for ten thousand files. */
 const MERGE_QUEUE_AGE_MS_MAX = 10_000
-/** In a measurement with more series, only the first ones count for `TagInsight.values`. */
-const COUNTED_SERIES_MAX = 20_000
-const SHOWN_VALUE_COUNT = 20
 
 export class LocalInsight implements EngineInsight {
   readonly reports = new SelfReports()
@@ -210,29 +192,6 @@ export class LocalInsight implements EngineInsight {
     })
   }
 
-  columns(database: string, measurement: string, onlyPolicy?: string): ColumnsInsight {
-    const { state } = this.#sources
-    const runtime = state.runtimes.get(database)
-    if (runtime === undefined) return { fields: [], tags: [] }
-    const types = new Map<string, Set<string>>()
-    for (const { name: retentionPolicy } of state.database(database)?.retentionPolicies ?? []) {
-      if (onlyPolicy !== undefined && retentionPolicy !== onlyPolicy) continue
-      const found = state.fieldTypes({ database, retentionPolicy, measurement }, ALL_TIME)
-      for (const [field, fieldTypes] of found) {
-        types.set(field, new Set([...(types.get(field) ?? []), ...fieldTypes]))
-      }
-    }
-    if (onlyPolicy !== undefined && types.size === 0) return { fields: [], tags: [] }
-    const { seriesIndex } = runtime
-    const counted = seriesIndex.ordinalsOf(measurement).subarray(0, COUNTED_SERIES_MAX)
-    const tags = seriesIndex.tagKeys(measurement).map((name) => ({
-      name,
-      valueCount: seriesIndex.tagValueCount(measurement, name),
-      values: topValues(counted, seriesIndex.tagReader(measurement, name)),
-    }))
-    return { fields: [...types].sort(byName).map(([name, of]) => ({ name, types: [...of].sort() })), tags }
-  }
-
   statements(countMax: number): readonly StatementInfo[] {
     return this.#sources.statistics.list(countMax)
   }
@@ -312,20 +271,4 @@ function sumOf(parts: readonly Partial<StoredTotals>[]): StoredTotals {
     if (lastNs !== null && (maxNs === null || lastNs > maxNs)) maxNs = lastNs
   }
   return { fileCount, byteCount, rowCount, memoryRowCount, minNs, maxNs }
-}
-
-function topValues(ordinals: Uint32Array, read: (ordinal: number) => string): TagInsight['values'] {
-  const counts = new Map<string, number>()
-  for (const ordinal of ordinals) {
-    const value = read(ordinal)
-    if (value !== '') counts.set(value, (counts.get(value) ?? 0) + 1)
-  }
-  return [...counts]
-    .sort((a, b) => b[1] - a[1])
-    .slice(0, SHOWN_VALUE_COUNT)
-    .map(([value, seriesCount]) => ({ value, seriesCount }))
-}
-
-function byName([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number {
-  return a < b ? -1 : Number(a > b)
 }

@@ -4,6 +4,7 @@ import type { AskedConsistency } from '../domain/consistency.js'
 import type { PointColumns } from '../domain/points/point-columns.js'
 import type { WritePrecision } from '../domain/points/precision.js'
 import type { RecordMark } from '../domain/record-mark.js'
+import type { AllowedTag } from '../metadata/series/allowed-tag.js'
 
 export type WriteFormat = 'line-protocol' | 'msgpack' | 'columnar-msgpack'
 
@@ -24,6 +25,8 @@ export interface WriteRequest {
   readonly isCopy?: boolean
   /** See `PointOrder`. */
   readonly isAllOrNothing?: boolean
+  /** See `PointOrder`. */
+  readonly tag?: AllowedTag | undefined
   /** Absent: that of the cluster. A single node has none. */
   readonly consistency?: AskedConsistency | undefined
 }
@@ -50,6 +53,8 @@ export interface WriteOutcome {
 
 /** Where the points of a write go, and what applies to all of them. */
 export interface PointOrder {
+  /** The client may write only the series with this tag. See `checkTaggedWrite`. */
+  readonly tag?: AllowedTag | undefined
   /** One refused point keeps all points from being stored. */
   readonly isAllOrNothing?: boolean
   /** '' = the database's default. */

@@ -11,6 +11,7 @@ import type { Statement } from '../influxql/ast.js'
 import type { BindValues } from '../influxql/bind-value.js'
 import type { Database, MetaCommand, MetaState, RetentionPolicy } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
+import type { AllowedTag } from '../metadata/series/allowed-tag.js'
 import type { SeriesTable, Tag } from '../metadata/series/series-table.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import type { SeriesIndex } from '../metadata/tag-index/series-index.js'
@@ -21,6 +22,8 @@ import type { OnPlan, Scanner, TableName } from './scan.js'
 
 export interface Catalog {
   readonly meta: MetaState
+  /** It hides series. So the fields of a shard group do not prove that a visible series has points there. */
+  readonly isNarrowed: boolean
   /** Random. It identifies the stored data, and is the same on all nodes of a cluster. */
   readonly instanceId: string
   /** Whether passwords get a SCRAM verifier. */
@@ -169,6 +172,8 @@ export interface QueryAuthorizer {
   isDatabaseVisible(database: string): boolean
   /** For lists that cover several buckets. */
   mayRead(database: string, retentionPolicy: string): boolean
+  /** The request sees only the series with this tag. See `narrowCatalog`. */
+  readonly tag?: AllowedTag | undefined
   /** The client has no login, and may run the request because it creates the first admin. */
   readonly isBootstrap?: true
 }

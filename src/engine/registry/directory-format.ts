@@ -23,6 +23,8 @@ const FEATURES = [
   'closed-rollups',
   /** The metadata has had the mark of a move. */
   'moves',
+  /** The metadata has, or once had, a token with a tag. A program without this feature would keep its right to a dropped database. */
+  'tag-tokens',
 ] as const
 
 /** What this program may store in any directory. Its first change lists them all, which locks out the programs that lack one. */

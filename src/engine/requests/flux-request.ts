@@ -2,6 +2,7 @@
 
 import type { FluxEvent } from '../flux/table.js'
 import type { Selection } from '../flux-storage/selection.js'
+import type { AllowedTag } from '../metadata/series/allowed-tag.js'
 import type { QueryRequest } from '../query/catalog.js'
 
 export interface FluxEngine {
@@ -31,6 +32,8 @@ export interface FluxRequest
 
 /** Each method throws `forbidden` when the login is no longer valid. */
 export interface FluxAuthorizer {
+  /** The script sees only the series with this tag. See `narrowCatalog`. */
+  readonly tag?: AllowedTag | undefined
   checkLogin(): void
   /** Without a policy, these ask for the whole database. */
   mayRead(database: string, retentionPolicy?: string): boolean

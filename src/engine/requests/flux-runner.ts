@@ -10,16 +10,16 @@ export const loadFlux = () => import('../flux/index.js')
 export class FluxRunner implements FluxEngine {
   /** Errors include those before admission. */
   readonly counts = { scriptCount: 0, errorCount: 0 }
-  readonly #stage: () => QueryStage
+  readonly #stage: (request: FluxRequest) => QueryStage
 
-  constructor(stage: () => QueryStage) {
+  constructor(stage: (request: FluxRequest) => QueryStage) {
     this.#stage = stage
   }
 
   async *run(request: FluxRequest): AsyncGenerator<FluxEvent> {
     this.counts.scriptCount++
     try {
-      yield* (await import('./run-flux.js')).runFlux(request, this.#stage())
+      yield* (await import('./run-flux.js')).runFlux(request, this.#stage(request))
     } catch (error) {
       this.counts.errorCount++
       throw error
@@ -27,6 +27,6 @@ export class FluxRunner implements FluxEngine {
   }
 
   async explain(request: FluxRequest): Promise<string[]> {
-    return await (await import('./run-flux.js')).explainFlux(request, this.#stage())
+    return await (await import('./run-flux.js')).explainFlux(request, this.#stage(request))
   }
 }

@@ -15,6 +15,7 @@ export function makeCatalog(state: ViewState, rows: RowStore): Catalog {
     get instanceId() {
       return state.instanceId
     },
+    isNarrowed: false,
     isScramStored: state.options.isScramWanted === true,
     viewRefusal: rows.refusals?.views ?? null,
     rollupRefusal: rows.refusals?.rollups ?? null,

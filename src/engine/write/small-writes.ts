@@ -34,6 +34,8 @@ export class SmallWrites {
   /** As `writePoints`. A write waits for others only while the WAL is busy anyway. */
   write(request: WriteRequest): Promise<WriteOutcome> {
     const { body, format, database } = request
+    // A group is checked as one write, so it cannot have the rules of a token.
+    if (request.tag !== undefined) return this.#writeAlone(request)
     const isSmall = format === 'line-protocol' && body.length <= BODY_BYTES_MAX
     const first = this.#groups.get(database)?.[0].request ?? request
     if (!isSmall || !haveSameTarget(first, request) || this.#waitingBytes > WAITING_BYTES_MAX) this.#startAll()

@@ -29,6 +29,7 @@ import type { DatabaseRuntime } from '../state/database-runtime.js'
 import type { RowStore } from '../state/row-store.js'
 import type { SliceLocks } from '../state/slice-locks.js'
 import { touchesOfWrite } from '../state/touches.js'
+import { checkTaggedWrite } from './check-tagged-write.js'
 import { refuseAll } from './write-outcomes.js'
 import type { WritePauses } from './write-pauses.js'
 import type { WriteProofs } from './write-proofs.js'
@@ -100,9 +101,17 @@ async function checkAndStore(
   for (let proofCount = 0; ; proofCount++) {
     const policy = currentPolicy(path, runtime, policyName)
     const reservedKeys = order.isCopy || order.isView ? [] : reservedTagKeys(path.catalog.meta)
+    const allowed =
+      order.tag === undefined
+        ? { batch: points.batch, refusals: [] }
+        : checkTaggedWrite(points.batch, order.tag, {
+            runtime,
+            database: path.database(runtime.name)!,
+            policy: policyName,
+          })
     const limited = order.isRestore
-      ? { batch: points.batch, refusals: [] }
-      : runtime.limits.check(points.batch, reservedKeys)
+      ? { batch: allowed.batch, refusals: [] }
+      : runtime.limits.check(allowed.batch, reservedKeys)
     const rules = rulesOf(path, runtime, withoutLiftedLimits(policy, order), order)
     const checked = checkWithinMemory(runtime, { claimedTypes, ...rules }, limited.batch, order)
     const storedCount = checked.batch.rowCount
@@ -110,7 +119,7 @@ async function checkAndStore(
     const isInDoubt = hasNewTypes || (proofCount === 0 && storedCount < points.batch.rowCount)
     if (proofs === null || !isInDoubt) {
       const pointCount = points.faultyCount + points.droppedCount + points.batch.rowCount
-      const message = composeWriteMessage(points, [...limited.refusals, ...checked.refusals])
+      const message = composeWriteMessage(points, [...allowed.refusals, ...limited.refusals, ...checked.refusals])
       if (message !== null && order.isAllOrNothing) return refuseAll(pointCount, message)
       await storeChecked(path, runtime, policy, checked, order)
       return { writtenCount: storedCount, rejectedCount: pointCount - storedCount, message }

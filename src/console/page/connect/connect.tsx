@@ -2,10 +2,15 @@
 
 import { useState } from 'react'
 import type { SessionPolicy } from '../../../client/documents/session-document.js'
-import { type CreatedTokens, TOKENS_PATH, type TokenDocument } from '../../../client/documents/token-documents.js'
+import {
+  type CreatedTokens,
+  parsePairs,
+  TOKENS_PATH,
+  type TokenDocument,
+} from '../../../client/documents/token-documents.js'
 import type { Change } from '../../model/change.js'
 import { CLIENTS, type ClientName, type Connection } from '../../model/client-settings.js'
-import { LANGUAGES, type Language } from '../../model/view.js'
+import { type Language, languagesOf } from '../../model/view.js'
 import { withTimeout } from '../../model/with-timeout.js'
 import { useAction } from '../hooks/use-action.js'
 import { useKept } from '../hooks/use-kept.js'
@@ -40,7 +45,6 @@ export function Connect() {
   // Only a data source for Flux has a setting for the policy.
   const needsFlux = view.language === 'influxql' && policy?.is_default === false && session.is_flux_enabled
   const language = chosenLanguage ?? (needsFlux ? 'flux' : view.language)
-  const { flux, ...otherLanguages } = LANGUAGES
   const isPostgres = clientName === 'grafana' && language === 'sql'
   const client = CLIENTS[clientName]
   const scope = `${client.scope}:${policy?.database}`
@@ -57,12 +61,7 @@ export function Connect() {
           <h2>2. Set up the client</h2>
           <Segments label="Client" options={TITLES} value={clientName} onChange={(name) => setClientName(() => name)} />
           {clientName === 'grafana' && (
-            <Segments
-              label="Language"
-              options={session.is_flux_enabled ? LANGUAGES : otherLanguages}
-              value={language}
-              onChange={setLanguage}
-            />
+            <Segments label="Language" options={languagesOf(session)} value={language} onChange={setLanguage} />
           )}
           {isPostgres && (
             <p className="muted">
@@ -140,11 +139,13 @@ function TokenForm({
   const { client } = useServer()
   const action = useAction()
   const isReader = scope.startsWith('read:')
-  const create = async (change: Change, name: string) => {
+  const create = async (change: Change, name: string, pair: string) => {
+    const tag = pair === '' ? undefined : parsePairs([pair])
+    if (tag === null) throw new Error('write the tag as KEY=VALUE, such as site=a')
     const list = (signal: AbortSignal) => client.json<{ tokens: TokenDocument[] }>(TOKENS_PATH, { signal })
     if ((await withTimeout(list)).tokens.some((token) => token.name === name))
       throw new Error('a token of this name exists already')
-    const body = { names: [name], scopes: [scope] }
+    const body = { names: [name], scopes: [scope], tag }
     const { tokens } = await change
       .send((signal) => client.json<CreatedTokens>(TOKENS_PATH, { method: 'POST', body, signal }))
       .catch((error) => {
@@ -159,12 +160,13 @@ function TokenForm({
     <form
       className="row"
       onSubmit={(event) => {
-        const { name } = readForm(event)
+        const { name, tag } = readForm(event)
         const form = event.currentTarget
-        action.run((change) => create(change, name.trim()).then(() => form.reset()))
+        action.run((change) => create(change, name.trim(), tag.trim()).then(() => form.reset()))
       }}
     >
       <Input label="Name of its token" name="name" placeholder={`such as ${isReader ? 'grafana' : 'porch-sensor'}`} />
+      <Input label="Only for the tag (optional)" name="tag" placeholder="such as site=a" required={false} />
       <ActionButton action={action} type="submit" className={isFirst ? 'primary' : undefined}>
         {isFirst ? 'Create the token' : 'Create another'}
       </ActionButton>
@@ -174,7 +176,8 @@ function TokenForm({
         </button>
       )}
       <p className="muted wide">
-        It can only {isReader ? 'read' : 'add points to'} {policy.database}.
+        It can only {isReader ? 'read' : 'add points to'} {policy.database}. A tag limits it to the series with that
+        value.
       </p>
       <Failure error={action.error} />
     </form>

@@ -1,7 +1,7 @@
 /** The tokens of the server, for an admin. */
 
 import { useState } from 'react'
-import { type Revocation, TOKENS_PATH, type TokenDocument } from '../../../client/documents/token-documents.js'
+import { pairsOf, type Revocation, TOKENS_PATH, type TokenDocument } from '../../../client/documents/token-documents.js'
 import { useAction } from '../hooks/use-action.js'
 import { useLoad } from '../hooks/use-load.js'
 import { useServer } from '../hooks/use-server.js'
@@ -36,7 +36,7 @@ export function TokenList({ onRevoke }: { onRevoke(name: string): void }) {
           keyOf={({ name }) => name}
           cellsOf={(token) => [
             token.name + (token.is_expired ? ' (expired)' : token.is_inactive ? ' (inactive)' : ''),
-            token.scopes.map((scope) => nameBuckets(scope, token)).join(', '),
+            [...token.scopes.map((scope) => nameBuckets(scope, token)), ...pairsOf(token.tag)].join(', '),
             <Age key="created" time={token.created} />,
             <Revoke key="revoke" name={token.name} onDone={note} />,
           ]}

@@ -6,7 +6,7 @@ import type { SessionPolicy } from '../../../client/documents/session-document.j
 import { forGrafana } from '../../model/for-grafana.js'
 import { printQuery } from '../../model/print-query.js'
 import { findErrorPlace } from '../../model/typed-text.js'
-import { LANGUAGES } from '../../model/view.js'
+import { languagesOf } from '../../model/view.js'
 import { useKept } from '../hooks/use-kept.js'
 import { useServer } from '../hooks/use-server.js'
 import { show, useView } from '../hooks/use-view.js'
@@ -44,14 +44,13 @@ export function QueryPanel({ policy, subject, answering }: QueryPanelProps) {
     setEdit(() => null)
     answering.showChoice()
   }
-  const { flux, ...others } = LANGUAGES
   const errorPlace = error instanceof ClientError && text === typed ? findErrorPlace(error, text) : null
   return (
     <>
       <div className="row">
         <Segments
           label="Language"
-          options={session.is_flux_enabled ? LANGUAGES : others}
+          options={languagesOf(session)}
           value={language}
           onChange={(language) => show({ language, text: '' })}
         />

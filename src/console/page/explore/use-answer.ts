@@ -47,7 +47,7 @@ interface Clicked {
 const LIVE_EVERY_MS = 2000
 
 export function useAnswer(policy: SessionPolicy, subject: Subject | null, isPaused: boolean): Answering {
-  const { client } = useServer()
+  const { client, session } = useServer()
   const view = useView()
   const { language, tags, span, isStoredOnly } = view
   const fn = subject && functionOf(view.fn, subject.field)
@@ -68,7 +68,7 @@ export function useAnswer(policy: SessionPolicy, subject: Subject | null, isPaus
     async (signal) => {
       if (view.text === '') return await loadChoice(client, choose()!, signal)
       const query = queryOf(view.text)
-      return (await findEffect(client, query, signal)).effect === 'reads'
+      return (await findEffect({ client, session }, query, signal)).effect === 'reads'
         ? await loadTyped(client, query, signal)
         : null
     },
@@ -78,10 +78,12 @@ export function useAnswer(policy: SessionPolicy, subject: Subject | null, isPaus
   const run: Answering['run'] = (text, isConfirmed, onLinked) =>
     action.run(async (change) => {
       const query = queryOf(text)
-      const { effect, preview } = await withTimeout((signal) => findEffect(client, query, signal)).catch((error) => {
-        setClicked({ question, text })
-        throw error
-      })
+      const { effect, preview } = await withTimeout((signal) => findEffect({ client, session }, query, signal)).catch(
+        (error) => {
+          setClicked({ question, text })
+          throw error
+        },
+      )
       if (effect === 'reads') {
         setClicked(null)
         onLinked()

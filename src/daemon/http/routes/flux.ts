@@ -2,7 +2,7 @@
 
 import { type FluxEvent, HyperbyteError, loadFlux } from '../../../engine/index.js'
 import type { Identity } from '../../auth/identity.js'
-import { databaseAuthorizerOf } from '../../auth/query-authorizer.js'
+import { fluxAuthorizerOf } from '../../auth/query-authorizer.js'
 import { refusalOfError } from '../../clients/refusal.js'
 import type { ResultEncoder } from '../encode/result-encoder.js'
 import type { Exchange } from '../exchange.js'
@@ -30,7 +30,7 @@ export async function serveFlux(context: ServerContext, exchange: Exchange, iden
     exchange,
     { text, database: '', retentionPolicy: '', consistency },
     async (common, ending) => {
-      const authorizer = databaseAuthorizerOf(identity, engine.catalog)
+      const authorizer = fluxAuthorizerOf(identity, engine.catalog)
       const isStoredOnly = exchange.param('rollups') === 'off'
       const onWarning = (text: string) => {
         exchange.warning = text

@@ -1,20 +1,20 @@
 /**
  * `/api/v1/measurements` and `/api/v1/columns`, for monitors and for the readers of a policy. The index of series belongs to the
  * database, so a token for only one of its buckets gets no counts of series and no values of tags. Like its queries, a policy's
- * lists include what only its rollups still have.
+ * lists include what only its rollups still have. A token with a tag gets the lists of its series, without sizes.
  */
 
 import { toSnakeNames } from '../../../client/documents/read-shape.js'
-import { type Engine, HyperbyteError, parseRollupField } from '../../../engine/index.js'
-import type { Identity } from '../../auth/identity.js'
-import { may } from '../../auth/may.js'
+import { type Catalog, HyperbyteError, listColumns, narrowCatalog, parseRollupField } from '../../../engine/index.js'
+import { type Identity, tagOf } from '../../auth/identity.js'
+import { may, mayWithinTag } from '../../auth/may.js'
 import { storedOf } from '../../status/build-sample.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
 
 const MEASUREMENT_COUNT_MAX = 1000
 
-/** The rows are in ClickHouse. */
+/** The rows are in ClickHouse, or some of them are hidden. */
 const NOT_KNOWN = {
   fileCount: null,
   fileBytes: null,
@@ -26,7 +26,8 @@ const NOT_KNOWN = {
 
 /** `?db=&rp=&search=&order=`; without `rp`, of the default policy. */
 export function serveMeasurements(context: ServerContext, exchange: Exchange, identity: Identity): void {
-  const { catalog, observe, files } = context.engine
+  const { observe, files } = context.engine
+  const catalog = catalogOf(context, identity)
   const database = exchange.param('db')
   const policy = exchange.param('rp') || (catalog.database(database)?.defaultRetentionPolicy ?? '')
   const { mayReadIndex } = checkReader(context, identity, { database, policy })
@@ -37,6 +38,15 @@ export function serveMeasurements(context: ServerContext, exchange: Exchange, id
   const rolled = catalog.rollupsOf(database, policy).flatMap(({ name }) => catalog.measurementsOf(database, name))
   const names = rolled.length === 0 ? own : [...new Set([...own, ...rolled])].sort()
   const matches = names.filter((name) => name.toLowerCase().includes(search))
+  const counts = { measurementCount: names.length, matchCount: matches.length }
+  if (catalog.isNarrowed) {
+    const index = catalog.seriesIndex(database)
+    const measurements = matches
+      .slice(0, MEASUREMENT_COUNT_MAX)
+      .map((name) => ({ name, seriesCount: index.seriesCount(name), ...NOT_KNOWN }))
+    answer(exchange, { measurements, ...counts })
+    return
+  }
   const describe = (wanted: readonly string[]) => observe.measurements(database, policy, wanted)
   const shown =
     order === 'name'
@@ -48,8 +58,7 @@ export function serveMeasurements(context: ServerContext, exchange: Exchange, id
       seriesCount: mayReadIndex ? seriesCount : null,
       ...(files === null ? NOT_KNOWN : storedOf(stored)),
     })),
-    measurementCount: names.length,
-    matchCount: matches.length,
+    ...counts,
   })
 }
 
@@ -57,17 +66,21 @@ export function serveMeasurements(context: ServerContext, exchange: Exchange, id
 export function serveColumns(context: ServerContext, exchange: Exchange, identity: Identity): void {
   const [database, policy, measurement] = ['db', 'rp', 'measurement'].map((name) => exchange.param(name))
   const { mayReadIndex } = checkReader(context, identity, { database, policy })
-  const { fields, tags } = columnsOf(context.engine, database, policy, measurement)
+  const { fields, tags } = columnsOf(catalogOf(context, identity), database, policy, measurement)
   answer(exchange, {
     fields,
     tags: mayReadIndex ? tags : tags.map(({ name }) => ({ name, valueCount: null, values: [] })),
   })
 }
 
-function columnsOf({ catalog, observe }: Engine, database: string, policy: string, measurement: string) {
-  let { fields, tags } = observe.columns(database, measurement, policy || undefined)
+function catalogOf({ engine }: ServerContext, identity: Identity): Catalog {
+  return narrowCatalog(engine.catalog, tagOf(identity))
+}
+
+function columnsOf(catalog: Catalog, database: string, policy: string, measurement: string) {
+  let { fields, tags } = listColumns(catalog, database, measurement, policy || undefined)
   for (const rollup of policy === '' ? [] : catalog.rollupsOf(database, policy)) {
-    const rolled = observe.columns(database, measurement, rollup.name)
+    const rolled = listColumns(catalog, database, measurement, rollup.name)
     const known = new Set(fields.map(({ name }) => name))
     const expired = rolled.fields.flatMap(({ name, types }) => {
       const { value, field = '' } = parseRollupField(name) ?? {}
@@ -85,7 +98,7 @@ function checkReader(
   identity: Identity,
   { database, policy }: { database: string; policy: string },
 ) {
-  const mayReadIndex = may(identity, 'monitor') || may(identity, 'read', database, catalog.meta)
+  const mayReadIndex = may(identity, 'monitor') || mayWithinTag(identity, 'read', database, catalog.meta)
   if (!mayReadIndex && !may(identity, 'read', database, catalog.meta, policy))
     throw new HyperbyteError('forbidden', `READ on ${database} required`)
   if (catalog.database(database) === undefined)

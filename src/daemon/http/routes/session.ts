@@ -4,8 +4,8 @@ import type { SessionDocument, SessionPolicy } from '../../../client/documents/s
 import { isSetupAllowed, isVersion2, type MetaState, withMainName } from '../../../engine/index.js'
 import { clearCookie, sealCookie } from '../../auth/console-cookie.js'
 import { PAGE_REFUSAL } from '../../auth/foreign-pages.js'
-import { type Identity, nameOf } from '../../auth/identity.js'
-import { may } from '../../auth/may.js'
+import { type Identity, nameOf, tagOf } from '../../auth/identity.js'
+import { may, mayWithinTag } from '../../auth/may.js'
 import type { Exchange } from '../exchange.js'
 import { identify, noteFailedLogin, refuseLogin } from '../identify.js'
 import { isAuthenticating, type ServerContext } from '../server-context.js'
@@ -83,6 +83,7 @@ function describe({ engine, settings }: ServerContext, identity: Identity): Sess
   return {
     state,
     name: nameOf(identity),
+    tag: tagOf(identity),
     is_admin: may(identity, 'admin'),
     may_monitor: may(identity, 'monitor'),
     is_flux_enabled: settings.isFluxEnabled,
@@ -99,7 +100,7 @@ function listPolicies(identity: Identity, meta: MetaState): SessionPolicy[] {
     if (hasCopies) return []
     const mayRepair = may(identity, 'read', name, meta) && may(identity, 'write', name, meta)
     return retentionPolicies
-      .filter((policy) => may(identity, 'see', name, meta, policy.name))
+      .filter((policy) => mayWithinTag(identity, 'see', name, meta, policy.name))
       .map((policy) => {
         const isRollup = views.some(({ definition }) => definition.rollup && definition.targetPolicy === policy.name)
         return {
@@ -109,7 +110,7 @@ function listPolicies(identity: Identity, meta: MetaState): SessionPolicy[] {
           is_default: policy.name === defaultRetentionPolicy,
           duration_s: Number(policy.durationNs / 1_000_000_000n),
           is_rollup: isRollup,
-          may_read: may(identity, 'read', name, meta, policy.name),
+          may_read: mayWithinTag(identity, 'read', name, meta, policy.name),
           may_repair: mayRepair,
         }
       })

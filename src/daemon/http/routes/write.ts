@@ -13,9 +13,10 @@ import {
   type MetaState,
   type WriteFormat,
   type WriteOutcome,
+  type WriteRequest,
 } from '../../../engine/index.js'
 import { checkWrite } from '../../auth/check-write.js'
-import type { Identity } from '../../auth/identity.js'
+import { type Identity, tagOf } from '../../auth/identity.js'
 import { may } from '../../auth/may.js'
 import { refusalOfBug, refusalOfError, refusalOfWrite } from '../../clients/refusal.js'
 import { createOnWrite } from '../create-on-write.js'
@@ -97,7 +98,8 @@ export async function serveWrite(
     const write: Engine['write'] =
       convert ?? ((request) => (body.isPacked ? writeInPieces(context, request) : engine.write(request)))
     const isRestore = isRestoreByAdmin(exchange, identity)
-    await writeBody(context, exchange, { client: clientOf(exchange), isRestore, ...target }, body.body, write)
+    const writer = { client: clientOf(exchange), isRestore, tag: tagOf(identity) }
+    await writeBody(context, exchange, { ...writer, ...target }, body.body, write)
   } finally {
     context.bodyBudget.give(body.heldBytes)
     context.bodyBuffers.giveBack(body.body)
@@ -145,7 +147,7 @@ function clientOf({ req, user }: Exchange): string {
 async function writeBody(
   context: ServerContext,
   exchange: Exchange,
-  { isOfVersion2, isOfVersion3, ...target }: WriteTarget & { readonly client: string; readonly isRestore: boolean },
+  { isOfVersion2, isOfVersion3, ...target }: WriteTarget & Pick<WriteRequest, 'client' | 'isRestore' | 'tag'>,
   body: Uint8Array,
   write: Engine['write'],
 ): Promise<void> {

@@ -81,6 +81,8 @@ export function describeToken(token: Token, meta: MetaState, value = '') {
     userID,
     user: user?.name ?? token.name,
     permissions: permissionsOf(token, meta).map((permission) => describePermission(permission, meta)),
+    // No permission of 2.x can express these. A client that copies the permissions must not get a wider token.
+    ...(token.tag && { tag: token.tag, scopes: token.scopes }),
     links: { self: `${PATH}/${id}`, user: `/api/v2/users/${userID}` },
     createdAt: created,
     updatedAt: created,
@@ -123,6 +125,8 @@ function list(call: Call): Reply {
 
 async function create(call: Call): Promise<Reply> {
   const { context, exchange, identity, body } = call
+  if (body['tag'] != null)
+    throw new HyperbyteError('invalid', 'this route creates no token with a tag; use hyperbyte token create --tag')
   const permissions = parsePermissions(body['permissions'])
   const rights = toRights(permissions)
   const user = chooseUser(call)

@@ -41,6 +41,8 @@ export interface SeriesIndex {
   measurements(): readonly string[]
   /** Ordinals of all series, in any order; empty for an unknown measurement. */
   ordinalsOf(measurement: string): Uint32Array
+  /** Ordinals of the series that have this value of the tag, in any order. */
+  ordinalsWith(measurement: string, key: string, value: string): Uint32Array
   seriesCount(measurement: string): number
   /** Returns a function that tells whether its lists have each series that the measurement has had since this call. It may err towards no. */
   watchSeries(measurement: string): CoversSeries

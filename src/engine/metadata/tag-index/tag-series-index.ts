@@ -18,7 +18,7 @@ import { type MatchedPart, matchSeries, testRegexes } from './match-series.js'
 import { MeasurementSeries } from './measurement-series.js'
 import type { CoversSeries, IsField, Keepers, SeriesIndex, SeriesSelection } from './series-index.js'
 import { isMarked, marksOf } from './series-marks.js'
-import { ALL_SERIES, complementOf, isAll, NO_SERIES, type SeriesSet, union } from './series-set.js'
+import { ALL_SERIES, complementOf, isAll, NO_SERIES, type SeriesSet, setOf, union } from './series-set.js'
 import type { TagPostings } from './tag-postings.js'
 
 /** For up to this many series, reading the tags of each is faster: it takes about a microsecond. */
@@ -43,12 +43,14 @@ export class TagSeriesIndex implements SeriesIndex {
   readonly #measurements = new Map<string, MeasurementSeries>()
   readonly #names = new SortedTexts()
   /** By ordinal: 1 + its local number within the measurement; 0 = not in the index. */
-  #locals = new Uint32Array(64)
+  #locals: Uint32Array
   #count = 0
   /** How often series have left. */
   #removalCount = 0
 
-  constructor(table: SeriesTable) {
+  /** Ordinals below `ordinalCount` make no array grow. */
+  constructor(table: SeriesTable, ordinalCount = 64) {
+    this.#locals = new Uint32Array(ordinalCount)
     this.#table = table
   }
 
@@ -166,6 +168,14 @@ export class TagSeriesIndex implements SeriesIndex {
 
   ordinalsOf(measurement: string): Uint32Array {
     return this.#measurements.get(measurement)?.remainingOrdinals() ?? NO_ORDINALS
+  }
+
+  ordinalsWith(measurement: string, key: string, value: string): Uint32Array {
+    const series = this.#measurements.get(measurement)
+    const members = series?.postingsOf(key)?.membersOf(value)
+    if (series === undefined || members === undefined) return NO_ORDINALS
+    const ordinals = series.ordinals()
+    return series.list(setOf(members)).map((local) => ordinals[local])
   }
 
   seriesCount(measurement: string): number {

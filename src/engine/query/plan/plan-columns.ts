@@ -21,8 +21,9 @@ export interface PlannedColumns {
 }
 
 interface Kept {
-  /** The catalog never changes these two. It makes new ones for a new schema. */
+  /** The catalog never changes it. It makes a new one for a new schema. */
   readonly fieldTypes: SourceColumns['fieldTypes']
+  /** A token with a tag may see fewer than other clients. */
   readonly tagKeys: readonly string[]
   readonly planned: PlannedColumns
 }
@@ -40,7 +41,11 @@ const keptByShape = new WeakMap<object, Kept>()
 export function recallColumns({ shape }: SelectStatement, sources: readonly SourceColumns[]): PlannedColumns | null {
   const kept = shape && keptByShape.get(shape)
   if (!kept || sources.length !== 1) return null
-  return kept.fieldTypes === sources[0].fieldTypes && kept.tagKeys === sources[0].tagKeys() ? kept.planned : null
+  return kept.fieldTypes === sources[0].fieldTypes && areSame(kept.tagKeys, sources[0].tagKeys()) ? kept.planned : null
+}
+
+function areSame(a: readonly string[], b: readonly string[]): boolean {
+  return a === b || (a.length === b.length && a.every((key, i) => key === b[i]))
 }
 
 /** Throws `invalid` with InfluxDB's texts. */
@@ -54,7 +59,8 @@ export function* planColumns(
   const isKept = shape !== undefined && sources.length === 1 && sources[0].fieldTypes.size <= KEPT_FIELDS_MAX
   // Before the first step, because a write may add a tag meanwhile.
   const tagKeys = isKept ? sources[0].tagKeys() : []
-  const kinds = new ColumnKinds(sources)
+  // A kept plan serves other requests, so it must not refer to the catalog of this one.
+  const kinds = new ColumnKinds(isKept ? [{ ...sources[0], tagKeys: constant(tagKeys) }] : sources)
   const { fields, dimensions } = yield* expandWildcards(withoutTime(statement.fields), statement.dimensions, kinds)
   const fill = fillOf(statement, fields, isSubquery)
   const compiled = yield* compileFields(fields, kinds, { fill, bucketLength, isSubquery })
@@ -62,6 +68,11 @@ export function* planColumns(
   if (isKept && fields.length <= KEPT_COLUMNS_MAX)
     keptByShape.set(shape, { fieldTypes: sources[0].fieldTypes, tagKeys, planned })
   return planned
+}
+
+/** A closure in `planColumns` would keep its sources alive. */
+function constant<T>(value: T): () => T {
+  return () => value
 }
 
 /**

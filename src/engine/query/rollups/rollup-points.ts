@@ -18,7 +18,8 @@ export function* groupsWith(catalog: Catalog, table: TableName, range: TimeRange
 }
 
 export async function hasPoints(table: TableName, range: TimeRange, context: PointsContext): Promise<boolean> {
-  for (const { startNs, endNs } of groupsWith(context.catalog, table, range)) {
+  const { catalog } = context
+  for (const { startNs, endNs } of catalog.isNarrowed ? [] : groupsWith(catalog, table, range)) {
     if (range.startNs <= startNs && endNs <= range.endNs) return true
   }
   return (await firstTime(table, range, context)) !== null

@@ -1,0 +1,118 @@
+/**
+ * Checks the rows of a client whose token has a tag. It refuses each row without an allowed value. All clients share the names and types
+ * of a measurement, so it also refuses a row that would break the queries or writes of the others:
+ *
+ * - A new field must not be named like a tag, and a new tag not like a field. A field hides the tag of its name.
+ * - A field keeps its type in all shard groups. Otherwise the first point of a group would decide the type for everybody.
+ */
+
+import type { FieldType } from '../domain/field-type.js'
+import { batchOf, type MeasurementBatch, type PointBatch } from '../domain/points/point-batch.js'
+import { selectRows } from '../domain/points/select-rows.js'
+import type { Shape } from '../domain/points/shape.js'
+import { describeTypeConflict } from '../metadata/check-batch.js'
+import type { Database } from '../metadata/meta-state.js'
+import { type AllowedTag, allowedTest } from '../metadata/series/allowed-tag.js'
+import type { LimitCheck } from '../metadata/series/series-limits.js'
+import type { Tag } from '../metadata/series/series-table.js'
+import { rollupField } from '../query/rollups/rollup.js'
+import type { DatabaseRuntime } from '../state/database-runtime.js'
+
+const NAMED_VALUES_MAX = 3
+
+export interface TaggedTarget {
+  readonly runtime: DatabaseRuntime
+  readonly database: Database
+  readonly policy: string
+}
+
+export function checkTaggedWrite(batch: PointBatch, tag: AllowedTag, target: TaggedTarget): LimitCheck {
+  const isAllowed = allowedTest(tag)
+  const namesOf = new Map<string, MeasurementNames>()
+  let reason: string | null = null
+  const keepAllowed = (part: MeasurementBatch): MeasurementBatch[] => {
+    const { measurement, series, shapes, shapeOfRow } = part
+    const names = namesOf.getOrInsertComputed(measurement, () => new MeasurementNames(measurement, target))
+    const checkSeries = remembered((ordinal) => {
+      const tags = target.runtime.seriesTable.tagsOf(ordinal)
+      return isAllowed(tags) ? names.admitTags(tags) : describeForeign(tag, measurement)
+    })
+    const checkShape = remembered((shape) => names.admitFields(shapes[shape]))
+    const rows: number[] = []
+    for (let row = 0; row < part.rowCount; row++) {
+      const fault = checkSeries(series[row]) ?? checkShape(shapeOfRow[row])
+      if (fault === null) rows.push(row)
+      reason ??= fault
+    }
+    if (rows.length === part.rowCount) return [part]
+    return rows.length === 0 ? [] : [selectRows(part, Uint32Array.from(rows))]
+  }
+  const kept = batchOf(batch.measurements.flatMap(keepAllowed))
+  if (reason === null) return { batch, refusals: [] }
+  return { batch: kept, refusals: [{ kind: 'series', rowCount: batch.rowCount - kept.rowCount, reason }] }
+}
+
+function remembered(check: (key: number) => string | null): (key: number) => string | null {
+  const faults = new Map<number, string | null>()
+  return (key) => faults.getOrInsertComputed(key, check)
+}
+
+function describeForeign({ key, values }: AllowedTag, measurement: string): string {
+  const named =
+    values.length > NAMED_VALUES_MAX ? 'one of its values' : values.map((value) => `"${value}"`).join(' or ')
+  return `tag not allowed: this token needs the tag "${key}" with ${named} on measurement "${measurement}"`
+}
+
+/** The tags and fields of one measurement, with those that earlier rows of the batch add. Each `admit` returns its refusal, or null. */
+class MeasurementNames {
+  readonly #measurement: string
+  readonly #target: TaggedTarget
+  readonly #tagKeys: Set<string>
+  readonly #addedTypes = new Map<string, FieldType>()
+
+  constructor(measurement: string, target: TaggedTarget) {
+    this.#measurement = measurement
+    this.#target = target
+    this.#tagKeys = new Set(target.runtime.seriesIndex.tagKeys(measurement))
+  }
+
+  admitTags(tags: readonly Tag[]): string | null {
+    const added = tags.map(([key]) => key).filter((key) => !this.#tagKeys.has(key))
+    // All policies share their tags.
+    const { retentionPolicies } = this.#target.database
+    const taken = added.find((key) => retentionPolicies.some(({ name }) => this.#typeOf(key, name) !== undefined))
+    if (taken !== undefined) return this.#describeTaken('tag', taken, 'field')
+    for (const key of added) this.#tagKeys.add(key)
+    return null
+  }
+
+  admitFields({ fields }: Shape): string | null {
+    const added = new Map<string, FieldType>()
+    for (const { name, type } of fields) {
+      const known = added.get(name) ?? this.#typeOf(name, this.#target.policy)
+      if (known === type) continue
+      if (known !== undefined) return describeTypeConflict(this.#measurement, { name, type, known })
+      if (this.#tagKeys.has(name)) return this.#describeTaken('field', name, 'tag')
+      added.set(name, type)
+    }
+    for (const [name, type] of added) this.#addedTypes.set(name, type)
+    return null
+  }
+
+  /** After an admin has changed a type, the newest one counts. A rollup still has the type of a field whose raw points have expired. */
+  #typeOf(field: string, policy: string): FieldType | undefined {
+    const { runtime, database } = this.#target
+    const typeIn = (retentionPolicy: string, name: string) =>
+      runtime.fieldTypes.newestTypeOf(retentionPolicy, this.#measurement, name)
+    let type = this.#addedTypes.get(field) ?? typeIn(policy, field)
+    for (const { definition } of database.views ?? []) {
+      if (definition.rollup !== undefined && definition.sourcePolicy === policy)
+        type ??= typeIn(definition.targetPolicy, rollupField('last', field))
+    }
+    return type
+  }
+
+  #describeTaken(kind: string, name: string, otherKind: string): string {
+    return `invalid ${kind} name: measurement "${this.#measurement}" has a ${otherKind} "${name}"; give the ${kind} another name`
+  }
+}

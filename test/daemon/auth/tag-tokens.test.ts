@@ -1,0 +1,207 @@
+/** Tokens with a tag: how they are created, what refuses them, and the rules of their writes. test/product/tags compares their answers. */
+
+import { once } from 'node:events'
+import { type IncomingMessage, request } from 'node:http'
+import { gzipSync } from 'node:zlib'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import type { TokenOrder } from '../../../src/client/documents/token-documents.js'
+import { hashedTokensOf } from '../../../src/daemon/auth/hashed-tokens.js'
+import { may, SERVER_ACTIONS, type ServerAction } from '../../../src/daemon/auth/may.js'
+import { databaseAuthorizerOf } from '../../../src/daemon/auth/query-authorizer.js'
+import { tokenAdminOf } from '../../../src/daemon/auth/token-admin.js'
+import { findRoute, PREFIX_ROUTES, ROUTES } from '../../../src/daemon/http/route-table.js'
+import type { Engine } from '../../../src/engine/index.js'
+import { carryTokens } from '../../../src/operations/backfill/carry-hashes.js'
+import { openTestEngine, TEST_NOW_NS, type TestEngine } from '../../engine/open-test-engine.js'
+import { TestMembers } from '../../engine/test-members.js'
+import { ROWS } from '../access-rows.js'
+import { openServerFor, type TestServer } from '../http/open-test-server.js'
+
+const SITE_A = { key: 'site', values: ['a'] }
+const BOTH = ['read:db', 'append:db']
+const WEEK_NS = 7n * 86_400_000_000_000n
+
+let db: TestEngine
+let served: TestServer<Engine>
+let admin: string
+let siteA: string
+
+async function create(name: string, order: Omit<TokenOrder, 'names'>): Promise<string> {
+  return (await tokenAdminOf(db.engine).create({ names: [name], ...order })).tokens[0].value!
+}
+
+function send(token: string, method: string, target: string, body: string | Uint8Array = '', headers = {}) {
+  return served.send(method, target, { headers: { authorization: `Token ${token}`, ...headers }, body })
+}
+
+const ask = (token: string, q: string) => send(token, 'POST', `/query?${new URLSearchParams({ db: 'db', q })}`)
+const write = (token: string, lines: string) => send(token, 'POST', '/write?db=db', lines)
+const errorOf = async (answer: Promise<{ text: string }>) => JSON.parse((await answer).text).error
+
+beforeAll(async () => {
+  db = await openTestEngine()
+  await db.write('power,site=a,unit=1 watts=1 1\npower,site=b,unit=2 watts=2 1\npower watts=4 1\nother,site=b x=1 1')
+  admin = await create('root', { scopes: ['admin'] })
+  siteA = await create('site-a', { scopes: BOTH, tag: SITE_A })
+  served = await openServerFor(db.engine, { isAuthEnabled: true, isPingAuthenticated: true })
+})
+
+afterAll(async () => {
+  await served.server.close()
+  await db.remove()
+})
+
+test('the token is stored with scopes that allow nothing to code that does not know tags', () => {
+  const { meta } = db.engine.catalog
+  const token = meta.tokens!.find(({ name }) => name === 'site-a')!
+  expect(token).toMatchObject({ scopes: ['tag_read:db', 'tag_append:db'], tag: SITE_A })
+  const identity = { kind: 'token', token } as const
+  expect((Object.keys(SERVER_ACTIONS) as ServerAction[]).filter((action) => may(identity, action))).toEqual([])
+  expect((['append', 'read', 'write', 'see'] as const).filter((action) => may(identity, action, 'db', meta))).toEqual(
+    [],
+  )
+  expect(databaseAuthorizerOf(identity, db.engine.catalog)!.mayRead('db')).toBe(false)
+})
+
+test.each<[string, object]>([
+  ['write', { scopes: ['read:db', 'write:db'], tag: SITE_A }],
+  ['all databases', { scopes: ['read-all'], tag: SITE_A }],
+  ['admin', { scopes: ['admin'], tag: SITE_A }],
+  ['permissions', { scopes: BOTH, tag: SITE_A, permissions: ['write:authorizations'] }],
+  ['a scope that lacks its tag', { scopes: ['tag_read:db'] }],
+  ['null as the tag', { scopes: BOTH, tag: null }],
+  ['no value', { scopes: BOTH, tag: { key: 'site', values: [] } }],
+  ['an empty value', { scopes: BOTH, tag: { key: 'site', values: [''] } }],
+  ['an empty key', { scopes: BOTH, tag: { key: '', values: ['a'] } }],
+  ['a second key', { scopes: BOTH, tag: { ...SITE_A, unit: ['1'] } }],
+  ['too many values', { scopes: BOTH, tag: { key: 'site', values: Array.from({ length: 9999 }, (_, i) => `${i}`) } }],
+])('an order with %s is refused', async (_, order) => {
+  expect((await send(admin, 'POST', '/api/v1/tokens', JSON.stringify({ names: ['no'], ...order }))).status).toBe(400)
+})
+
+test('only these routes take the token, and all others refuse it', async () => {
+  const open = [...ROUTES, ...PREFIX_ROUTES].filter(([, route]) => route.takesTag).map(([path]) => path)
+  expect(open.sort().join(' ')).toBe(
+    '/api/v1/columns /api/v1/measurements /api/v1/prom/read /api/v1/prom/write /api/v1/session /api/v2/query /api/v2/write ' +
+      '/api/v3/write_lp /health /ping /query /status /write',
+  )
+  for (const { method, target, body } of ROWS) {
+    const route = findRoute(target.split('?')[0])!
+    if (route.takesTag || route.access === 'public') continue
+    expect((await send(siteA, method, target, body)).status, `${method} ${target}`).toBe(403)
+  }
+})
+
+test('each scope opens only its own action on its own database', async () => {
+  await db.ask('CREATE DATABASE second')
+  const reader = await create('reader', { scopes: ['read:db'], tag: SITE_A })
+  const writer = await create('writer', { scopes: ['append:db'], tag: SITE_A })
+  const statuses = [
+    await write(reader, 'power,site=a watts=1'),
+    await ask(writer, 'SELECT * FROM power'),
+    await send(writer, 'GET', '/api/v1/measurements?db=db'),
+    await ask(siteA, 'SELECT * FROM second..power'),
+    await send(siteA, 'POST', '/write?db=second', 'power,site=a watts=1'),
+    await send(siteA, 'GET', '/api/v1/columns?db=second&measurement=power'),
+  ].map(({ status }) => status)
+  expect(statuses).toEqual([403, 403, 403, 403, 403, 403])
+  expect((await ask(reader, 'SHOW DATABASES')).text).toContain('"values":[["db"]]')
+})
+
+test('a write stores the allowed rows, and refuses the others', async () => {
+  expect(await errorOf(write(siteA, 'w,site=a v=1 1\nw,site=b v=2 1\nw v=3 1\nw,site=A v=4 1'))).toBe(
+    'partial write: tag not allowed: this token needs the tag "site" with "a" on measurement "w" dropped=3',
+  )
+  expect(await db.ask('SELECT * FROM w')).toEqual(['w | time=1 site=a v=1'])
+})
+
+test('small writes of several clients at once are checked one by one', async () => {
+  const lines = (i: number) => `joined,site=b,by=${i % 2 ? 'site' : 'admin'} v=1 ${i}`
+  const outcomes = Array.from({ length: 9 }, (_, i) =>
+    db.engine.write({
+      ...{ database: 'db', retentionPolicy: '', precision: 'n', format: 'line-protocol', nowNs: TEST_NOW_NS },
+      body: Buffer.from(lines(i)),
+      tag: i % 2 ? SITE_A : undefined,
+    }),
+  )
+  expect((await Promise.all(outcomes)).map(({ writtenCount }) => writtenCount).join('')).toBe('101010101')
+})
+
+test('a packed body that is stored in pieces is checked too', async () => {
+  const small = await openServerFor(db.engine, { isAuthEnabled: true, bodyBytesMax: 1000 })
+  onTestFinished(() => small.server.close())
+  const body = gzipSync('pieces,site=a v=1 1\npieces,site=b v=1 1\n'.repeat(50))
+  const headers = { authorization: `Token ${siteA}`, 'content-encoding': 'gzip' }
+  expect(await errorOf(small.send('POST', '/write?db=db', { headers, body }))).toMatch(/tag not allowed.* dropped=50$/)
+  expect(await db.ask('SHOW SERIES FROM pieces')).toEqual([' | key=pieces,site=a'])
+})
+
+test.each([
+  ['power,site=a unit=1', 'invalid field name: measurement "power" has a tag "unit"'],
+  ['fresh,site=a site=1', 'invalid field name: measurement "fresh" has a tag "site"'],
+  ['power,site=a,watts=1 v=1', 'invalid tag name: measurement "power" has a field "watts"'],
+  [`power,site=a watts="x" ${99n * WEEK_NS}`, 'is type string, already exists as type float'],
+  [`two,site=a v=1 1\ntwo,site=a v=1i ${99n * WEEK_NS}`, 'is type integer, already exists as type float'],
+])('a site cannot change what a name means to the others: %s', async (lines, error) => {
+  expect(await errorOf(write(siteA, lines))).toMatch(new RegExp(`${error}.* dropped=1$`))
+})
+
+test('sites go on writing after an admin has changed a type, or has used a name twice', async () => {
+  await db.write(`changed,site=b v=1i 1\nchanged,site=b,v=x v=1 ${WEEK_NS}`)
+  expect((await write(siteA, `changed,site=a,v=y v=2 ${2n * WEEK_NS}`)).status).toBe(204)
+  expect((await write(siteA, `changed,site=a v=2i ${3n * WEEK_NS}`)).status).toBe(400)
+})
+
+test('a request ends when its value passes to a token with another tag', async () => {
+  const value = await create('moving', { scopes: ['read:db'] })
+  const headers = { authorization: `Token ${value}`, 'content-type': 'application/x-www-form-urlencoded' }
+  const sent = request(`${served.server.url}/query?db=db`, { method: 'POST', headers })
+  sent.write('q=SELECT')
+  await expect.poll(async () => (await send(admin, 'GET', '/debug/vars')).text).toMatch(/"reqActive":\s*2/)
+  await tokenAdminOf(db.engine).revoke('moving')
+  await create('moving', { scopes: ['read:db'], tag: SITE_A, value })
+  const [response] = (await once(sent.end('+*+FROM+power'), 'response')) as [IncomingMessage]
+  expect(response.resume().statusCode).toBe(403)
+})
+
+test('the API of 2.x shows the tag without a permission, keeps it in a change, and creates no such token', async () => {
+  const { authorizations } = JSON.parse((await send(admin, 'GET', '/api/v2/authorizations?user=site-a')).text)
+  expect(authorizations).toMatchObject([{ tag: SITE_A, permissions: [] }])
+  const permissions = [{ action: 'read', resource: { type: 'buckets' } }]
+  const change = JSON.stringify({ description: 'wider', permissions, tag: null, scopes: ['admin'] })
+  const changed = await send(admin, 'PATCH', `/api/v2/authorizations/${authorizations[0].id}`, change)
+  expect(JSON.parse(changed.text)).toMatchObject({ description: 'wider', tag: SITE_A, permissions: [] })
+  const created = await send(admin, 'POST', '/api/v2/authorizations', JSON.stringify({ permissions, tag: SITE_A }))
+  expect(created.status).toBe(400)
+})
+
+test('a backfill carries the tag, also to a database of another name', async () => {
+  const target = await openTestEngine()
+  onTestFinished(() => target.remove())
+  const hashed = hashedTokensOf(db.engine.catalog.meta).filter(({ name }) => name === 'site-a')
+  await carryTokens(tokenAdminOf(target.engine), hashed, new Map([['db', 'copy']]), expect.unreachable)
+  expect(target.engine.catalog.meta.tokens).toMatchObject([
+    { scopes: ['tag_read:copy', 'tag_append:copy'], tag: SITE_A, sha256: hashed[0].sha256 },
+  ])
+})
+
+test('the right to read ends with its database, and the tag stays', async () => {
+  await db.ask('CREATE DATABASE brief')
+  await create('brief', { scopes: ['read:brief', 'append:brief'], tag: SITE_A })
+  await db.ask('DROP DATABASE brief')
+  expect(db.engine.catalog.meta.tokens!.at(-1)).toMatchObject({ scopes: ['tag_append:brief'], tag: SITE_A })
+})
+
+test('a cluster takes the token only when all nodes know tags', async () => {
+  const members = await TestMembers.open(2)
+  const order = { names: ['site-a'], scopes: BOTH, tag: SITE_A }
+  const raise = (level: number) => members.agreement(1).change({ kind: 'raise-level', level, instance: 'one' })
+  await raise(10)
+  await expect(tokenAdminOf(members.at(1).engine).create(order)).rejects.toThrow(
+    'until all nodes of the cluster are upgraded, a token cannot have a tag',
+  )
+  await raise(11)
+  await tokenAdminOf(members.at(1).engine).create(order)
+  await members.restart(2)
+  expect(members.at(2).engine.catalog.meta.tokens).toMatchObject([{ tag: SITE_A }])
+})
