@@ -37,7 +37,7 @@ export async function moveInto(source: TestEngine, ...targets: TestEngine[]): Pr
   }))
   const installed: MetaState = {
     ...meta,
-    databases: new Map([['db', { ...closed, retentionPolicies }]]),
+    databases: new Map(meta.databases).set('db', { ...closed, retentionPolicies }),
     ...(meta.clickhouse && { clickhouse: { ...meta.clickhouse, revision: meta.clickhouse.revision + 1 } }),
   }
   for (const { engine } of targets)

@@ -17,9 +17,10 @@ const FIELDS_MAX = 10_000
 const LIMITED_VALUES_MAX = 2 ** 17
 const LIMITED_SPARE_ROWS = 8
 
-/** fill(prior) and the cut of shards plan further reads for each measurement. Tables of the same name are merged row by row. */
-export function isBatchable({ tables, fill, rowsPerShardMax }: SelectPlan): boolean {
-  return tables.length > 1 && tables.every(({ length }) => length === 1) && !isPriorFill(fill) && rowsPerShardMax === 0
+/** fill(prior), rollups and the cut of shards plan further reads for each measurement. Tables of the same name are merged row by row. */
+export function isBatchable({ tables, fill, rollups, rowsPerShardMax }: SelectPlan): boolean {
+  if (isPriorFill(fill) || rollups?.size || rowsPerShardMax > 0) return false
+  return tables.length > 1 && tables.every(({ length }) => length === 1)
 }
 
 /** When `scans` fails, this first returns the scans before the error. */
