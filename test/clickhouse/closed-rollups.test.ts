@@ -79,7 +79,19 @@ test('after a backfill to Parquet files, the rollup computes again, and follows 
   await from.db.write(`cpu,host=a v=50 ${day(5)}\ncpu,host=a v=70 ${day(4) + 1n}`)
   await from.db.ask(`DELETE FROM cpu WHERE time > ${day(3, 1)} AND time <= ${day(3, 2)}`)
   await from.db.ask('DROP MATERIALIZED VIEW autogen_20m ON db; DROP RETENTION POLICY autogen_20m ON db')
-  await run(['backfill', 'run', '--source', from.url, '--to', to.url, '--state', to.folder, '--yes'])
+  await run([
+    'backfill',
+    'run',
+    '--source',
+    from.url,
+    '--to',
+    to.url,
+    '--state',
+    to.folder,
+    '--on-type-conflict',
+    'keep',
+    '--yes',
+  ])
   await new RollupUnderTest(to.db).settle('ALTER RETENTION POLICY autogen ON db DURATION 1d SHARD DURATION 1d')
   expect(await to.db.ask(`SELECT v FROM cpu WHERE time < ${day(1)}`)).toEqual([])
   expect(await to.db.ask(TOTALS)).toEqual(await from.db.ask(TOTALS))

@@ -2,6 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest'
 import { closeViews, type EngineOptions, isValid, type MetaState } from '../../../src/engine/index.js'
+import type { ShardGroup } from '../../../src/engine/metadata/shard-groups.js'
 import { seriesOf } from '../../../src/engine/query/run-into.js'
 import { printJson } from '../../../src/engine/registry/json-with-bigint.js'
 import { askFlux } from '../flux-storage/ask-flux.js'
@@ -10,7 +11,12 @@ import { askSql } from '../sql-query/ask-sql.js'
 import { DAY_NS, day } from '../views/open-view.js'
 import { HOURLY, hourly, KEEP_A_WEEK, MINUTE_NS, pointsOfDays, RollupUnderTest, SEAM_NS } from './open-rollup.js'
 
-const POINTS = [pointsOfDays(29, 0), pointsOfDays(29, 20, 'cpu,host=gone'), hourly('disk,host=a n=3i,state="ok"')]
+const POINTS = [
+  pointsOfDays(29, 0),
+  pointsOfDays(29, 20, 'cpu,host=gone'),
+  hourly('disk,host=a n=3i,state="ok"'),
+  `mixed v="text" ${day(28)}\nmixed v=2i ${day(21)}\nmixed v=1.5 ${day(14)}\nmixed v=4i ${day(3)}`,
+]
 const ROLLUPS = `${HOURLY}; CREATE ROLLUP ON db.autogen EVERY 20m DURATION 14d; ${KEEP_A_WEEK}`
 const TOTALS = 'SELECT count(v), sum(v) FROM cpu GROUP BY host'
 
@@ -27,7 +33,8 @@ export async function moveInto(source: TestEngine, ...targets: TestEngine[]): Pr
     await target.ask(
       `${verb} RETENTION POLICY ${name} ON db DURATION INF REPLICATION 1 SHARD DURATION ${shardGroupDurationNs}ns`,
     )
-    await target.write(await linesOf(source, name), 'db', name)
+    for (const group of source.engine.catalog.shardGroups('db', name))
+      await target.write(await linesOf(source, group), 'db', name)
   }
   const { meta } = target.engine.catalog
   const own = meta.databases.get('db')!.retentionPolicies
@@ -44,13 +51,18 @@ export async function moveInto(source: TestEngine, ...targets: TestEngine[]): Pr
     await engine.replica.takeState(printJson(installed), engine.replica.appliedIndex + 1)
 }
 
-async function linesOf({ engine }: TestEngine, policy: string): Promise<string> {
+/** A field has one type in a measurement and shard group. */
+async function linesOf({ engine }: TestEngine, { retentionPolicy, startNs, endNs }: ShardGroup): Promise<string> {
   const lines: string[] = []
-  const request = { ...queryRequestOf(`SELECT * FROM ${policy}./.*/ GROUP BY *`, 'db'), isStoredOnly: true }
+  const text = engine.catalog
+    .measurementsOf('db', retentionPolicy)
+    .map((name) => `SELECT * FROM ${retentionPolicy}.${name} WHERE time >= ${startNs} AND time < ${endNs} GROUP BY *`)
+    .join(';')
+  const request = { ...queryRequestOf(text, 'db'), isStoredOnly: true }
   for await (const event of engine.query(request)) {
     if (event.kind === 'statement-end') continue
     const [{ measurement, tags, timestamps, rowCount, fields }] = seriesOf(event.frame, event.frame.name)
-    const key = [measurement, ...tags.map((tag) => tag.join('='))].join()
+    const key = [measurement, ...tags.filter(([, value]) => value !== '').map((tag) => tag.join('='))].join()
     for (let row = 0; row < rowCount; row++) {
       const values = fields.flatMap(({ name, column: { type, values, validity } }) => {
         if (!isValid(validity, row)) return []
@@ -84,6 +96,8 @@ export function testClosedRollups(optionsOf: () => Partial<EngineOptions>): void
         `SELECT first(v), last(v) FROM cpu WHERE time >= ${day(10)} AND time < ${day(7)} GROUP BY time(20m)`,
         `SELECT sum(*), last(state) FROM /.*/ WHERE time >= ${day(28)} GROUP BY time(7d)`,
         'SELECT last(v) FROM cpu GROUP BY host',
+        'SELECT count(v), sum(v), first(v), first(v::string) FROM mixed',
+        `SELECT last(v) FROM cpu, mixed WHERE time >= ${day(12)} AND time < ${day(6)} GROUP BY time(1d), * fill(prior)`,
         'SELECT sum(v) FROM cpu WHERE v < 100',
         'SELECT v FROM cpu LIMIT 2',
         'SELECT sum(sum_v) FROM autogen_1h.cpu',
@@ -93,7 +107,7 @@ export function testClosedRollups(optionsOf: () => Partial<EngineOptions>): void
       ])
         answers.push(await outcomeOf(rollup.db.ask(text)), await outcomeOf(rollup.messages(text)))
       for (const rest of [
-        'filter(fn: (r) => r._field == "v") |> aggregateWindow(every: 1d, fn: mean)',
+        'filter(fn: (r) => r._measurement == "cpu") |> aggregateWindow(every: 1d, fn: mean)',
         'filter(fn: (r) => r._field == "n") |> aggregateWindow(every: 1d, fn: sum)',
         'filter(fn: (r) => r._field == "v") |> median()',
       ])
