@@ -192,6 +192,37 @@ export function testRowStore(
     ])
   })
 
+  test('SQL has the points of fields that are alike in their number, their series or their times', async () => {
+    const db = await open()
+    await db.write('m,h=a v=1,twin=1 1000\nm,h=b v=2,twin=2 2000\nm,h=a swapped=1 2000\nm,h=b swapped=2 1000')
+    await db.write(`m,h=a v=3 1000\nm,h=c late=1 ${DAY_NS}`)
+    for (const [text, answer] of [
+      ['SELECT count(*), count(v), sum(v) FROM m', ['5', '2', 5]],
+      ['SELECT count(*), count(twin), count(swapped) FROM m', ['5', '2', '2']],
+      ['SELECT count(*) FROM m', ['5']],
+      ["SELECT count(*), count(late) FROM m WHERE h = 'a'", ['2', '0']],
+      ["SELECT count(*) FROM m WHERE time > '1970-01-01 01:00' AND time < '1970-01-01 02:00'", ['0']],
+    ] as const)
+      expect(await askSql(db.engine, text), text).toEqual([answer])
+  })
+
+  test('ORDER BY ALL sorts by the select list, but repeats an aggregate for each column', async () => {
+    const db = await open()
+    await db.write('m,h=x a=1,b=2 1000\nm,h=y a=2,b=1 1000')
+    expect(await askSql(db.engine, 'SELECT b FROM m ORDER BY ALL')).toEqual([[1], [2]])
+    expect(await askSql(db.engine, 'SELECT max(b ORDER BY ALL) FROM m')).toEqual([[2, 2, 2, 2]])
+  })
+
+  test('DROP MEASUREMENT spares another bucket of the database', async () => {
+    const db = await open()
+    await db.ask('CREATE RETENTION POLICY other ON db DURATION INF REPLICATION 1')
+    const alias = { name: 'cellar', id: '00000000000000aa' }
+    await db.engine.applyMeta({ kind: 'set-alias', database: 'db', retentionPolicy: 'other', alias })
+    for (const policy of ['autogen', 'other']) await db.write('m v=1 1', 'db', policy)
+    await db.ask('DROP MEASUREMENT m')
+    expect([await db.ask('SELECT v FROM m'), await db.ask('SELECT v FROM other.m')]).toEqual([[], ['m | time=1 v=1']])
+  })
+
   test('SQL refuses an unsigned value that a column of integers cannot hold', async () => {
     const db = await open()
     await db.write(`m v=-1i 0\nm v=2u ${20n * DAY_NS}`)

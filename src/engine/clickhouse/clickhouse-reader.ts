@@ -143,10 +143,10 @@ export class ClickHouseReader implements Scanner {
         seriesTable,
       },
       pause,
-      async *select(sql, external, blockRows = BLOCK_ROWS) {
+      async *select(sql, external, blockSize = { max_block_size: BLOCK_ROWS }) {
         const settings = {
           ...READ_SETTINGS,
-          max_block_size: blockRows,
+          ...blockSize,
           ...(servers.replicaCount > 1 && { prefer_localhost_replica: 0 }),
         }
         for await (const block of servers.blocks(null, { sql, table: external, settings, signal })) {

@@ -8,6 +8,7 @@ import { floorToInterval, type TimeRange } from '../domain/time-range.js'
 import { VECTOR_ROWS } from '../duckdb/column-appender.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
 import { SQL_TYPE } from '../duckdb/sql-type.js'
+import type { SeriesTable } from '../metadata/series/series-table.js'
 import { writeSeriesDictionary } from '../parquet/write-series-dictionary.js'
 import type { GroupRows, ScanField } from '../query/scan.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
@@ -30,7 +31,6 @@ export interface CopyParts {
 interface Copy {
   readonly rowCount: number
   readonly series: ReadonlySet<number>
-  readonly hasTimesBefore1970: boolean
   /** Of the last row of the scan. */
   readonly lastNs: bigint
 }
@@ -53,11 +53,11 @@ export async function copyRelation(parts: CopyParts, request: RelationRequest): 
 /** `rowLimit`: 0 = all rows. */
 async function openCopy(parts: CopyParts, request: RelationRequest, rowLimit: number): Promise<OpenRelation> {
   const { duckdb, runtime, pause } = parts
-  const { fields, tagKeys } = request
+  const { table, range, fields, tagKeys } = request
   const tables: string[] = []
   const release = async (): Promise<void> => {
     // It fails only while DuckDB closes.
-    for (const table of tables) await duckdb.dropTable(table).catch(() => {})
+    for (const name of tables) await duckdb.dropTable(name).catch(() => {})
   }
   try {
     const rows = `${OWN_TABLE_PREFIX}copy_${copyCount++}`
@@ -65,7 +65,7 @@ async function openCopy(parts: CopyParts, request: RelationRequest, rowLimit: nu
     await duckdb.run(`CREATE TABLE ${rows} (_series UBIGINT, "time" TIMESTAMP_NS${declared})`)
     tables.push(rows)
     const scan = scanOf(runtime, request, rowLimit)
-    const { rowCount, series, hasTimesBefore1970, lastNs } = await copyRows(parts, request, scan, rows)
+    const { rowCount, series, lastNs } = await copyRows(parts, request, scan, rows)
     if (tagKeys.length > 0) {
       await writeSeriesDictionary(duckdb, `${rows}_tags`, [...series], tagKeys, runtime.seriesTable, pause)
       tables.push(`${rows}_tags`)
@@ -74,12 +74,13 @@ async function openCopy(parts: CopyParts, request: RelationRequest, rowLimit: nu
       ...fields.map((field, i) => `, ${checkUnsigned(runtime, request, field, `f${i}`)} AS f${i}`),
       ...tagKeys.map((_, i) => `, t${i}`),
     ]
+    const groups = runtime.fieldTypes.groupsIn(table.retentionPolicy, table.measurement, range)
     const from = tables.length === 1 ? rows : `${rows} JOIN ${rows}_tags USING (_series)`
     const where = rowCount === rowLimit ? ` WHERE ${beforeMicrosecond(lastNs, scan.isDescending)}` : ''
     return {
       sql: rowCount === 0 ? null : `SELECT _series, "time"${columns.join('')} FROM ${from}${where}`,
       estimatedRowCount: rowCount,
-      hasTimesBefore1970,
+      hasTimesBefore1970: groups.some(({ startNs }) => startNs < 0n),
       dictionaryRowCount: tagKeys.length === 0 ? 0 : series.size,
       recheck: async () => {},
       explain: async (error) => error,
@@ -114,15 +115,10 @@ function scanOf({ fieldTypes, seriesIndex }: DatabaseRuntime, request: RelationR
 async function copyRows(parts: CopyParts, request: RelationRequest, scan: PointScan, table: string): Promise<Copy> {
   const { duckdb, runtime, pause } = parts
   const types = ['unsigned' as const, 'time' as const, ...request.fields.map(({ type }) => type)]
-  const copy = { rowCount: 0, series: new Set<number>(), hasTimesBefore1970: false, lastNs: 0n }
+  const copy = { rowCount: 0, series: new Set<number>(), lastNs: 0n }
   for await (const { rowCount, series, timestamps, columns } of parts.scan(scan)) {
     request.checkRowCount((copy.rowCount += rowCount))
-    const ids = new BigUint64Array(rowCount)
-    for (let row = 0; row < rowCount; row++) {
-      copy.series.add(series[row])
-      ids[row] = runtime.seriesTable.idOf(series[row])
-      if (timestamps[row] < 0n) copy.hasTimesBefore1970 = true
-    }
+    const ids = idsOf(series, runtime.seriesTable, copy.series)
     copy.lastNs = timestamps[rowCount - 1]
     const all = [
       { type: 'unsigned' as const, values: ids, validity: null },
@@ -137,6 +133,17 @@ async function copyRows(parts: CopyParts, request: RelationRequest, scan: PointS
     })
   }
   return copy
+}
+
+/** Also adds the series to `seen`. The rows of a series mostly follow each other. */
+function idsOf(series: Uint32Array, seriesTable: SeriesTable, seen: Set<number>): BigUint64Array {
+  const ids = new BigUint64Array(series.length)
+  for (let from = 0, to = 0; from < series.length; from = to) {
+    while (to < series.length && series[to] === series[from]) to++
+    seen.add(series[from])
+    ids.fill(seriesTable.idOf(series[from]), from, to)
+  }
+  return ids
 }
 
 /** A scan wraps a large unsigned value around when it reads it as an integer. SQL refuses it. */

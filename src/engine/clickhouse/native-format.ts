@@ -82,7 +82,7 @@ async function decodeColumn(input: Input, typeName: string, rowCount: number): P
   const validity = inner === undefined ? null : validityOf(await input.bytes(rowCount))
   if (type === 'string') return { type, values: await input.strings(rowCount), validity }
   const values = emptyValues(type, rowCount) as Float64Array
-  new Uint8Array(values.buffer).set(await input.bytes(values.byteLength))
+  await input.copyTo(new Uint8Array(values.buffer))
   return { type, values, validity } as Column
 }
 
@@ -98,7 +98,7 @@ const EXCEPTION_BYTES_MAX = 2 ** 14
 
 class Input {
   readonly #chunks: AsyncIterator<Uint8Array>
-  #bytes = Buffer.alloc(0)
+  #bytes: Buffer = Buffer.alloc(0)
   #at = 0
   /** The last chunks, whether they are decoded or not. */
   #tail: Uint8Array[] = []
@@ -115,6 +115,16 @@ class Input {
   async bytes(count: number): Promise<Uint8Array> {
     await this.#require(count)
     return this.#bytes.subarray(this.#at, (this.#at += count))
+  }
+
+  /** Fills `target` chunk by chunk, so that a large column is copied only once. */
+  async copyTo(target: Uint8Array): Promise<void> {
+    for (let filled = 0; filled < target.length;) {
+      if (this.#at === this.#bytes.length) await this.#require(1)
+      const count = this.#bytes.copy(target, filled, this.#at)
+      this.#at += count
+      filled += count
+    }
   }
 
   async varint(): Promise<number> {
@@ -166,7 +176,7 @@ class Input {
   async #fill(count: number): Promise<boolean> {
     let length = this.#bytes.length - this.#at
     if (length >= count) return true
-    const pieces: Uint8Array[] = [this.#bytes.subarray(this.#at)]
+    const pieces: Uint8Array[] = length === 0 ? [] : [this.#bytes.subarray(this.#at)]
     while (length < count) {
       const { done, value } = await this.#chunks.next()
       if (done === true) break
@@ -174,7 +184,9 @@ class Input {
       this.#tail = [...this.#tail.slice(-2), value]
       length += value.length
     }
-    this.#bytes = Buffer.concat(pieces)
+    const [first] = pieces
+    this.#bytes =
+      pieces.length === 1 ? Buffer.from(first.buffer, first.byteOffset, first.length) : Buffer.concat(pieces)
     this.#at = 0
     return length >= count
   }

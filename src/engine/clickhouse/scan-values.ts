@@ -6,18 +6,25 @@ import { decidingFieldCount, type GroupRows, type ScanField, type ScanRequest } 
 import { endOfRun } from '../storage/concat-columns.js'
 import { filterRows } from '../storage/filter-rows.js'
 import { compileBucket } from './compile-bucket.js'
+import { withDistinctFields } from './distinct-fields.js'
 import type { Read } from './select-values.js'
 import { COLUMN_COUNT_MAX, isReadBy, JOIN_ON_SHARDS, type Selection, selectValues } from './select-values.js'
+import type { Settings } from './server.js'
 import { indexFields, spreadValues, VALUE_LISTS } from './spread-values.js'
 
 export interface PointScan extends ScanRequest {
-  /** A point counts if any of `fields` has a value, also one that is not returned. Without a limit, the rows come in any order. */
+  /** A point counts if any of `fields` has a value, also one that is not returned. The request has one group. */
   readonly wantsEveryPoint?: true
 }
 
+/** 4 MiB of numbers. ClickHouse counts the bytes of all columns that it reads, which are three times as many. */
+const COPIED_BLOCK_VALUES = 2 ** 19
+const COPIED_BLOCK_BYTES = 12 * 2 ** 20
 const BEST_FIRST = { min: 'ASC', max: 'DESC' } as const
 
-export async function* scanValues(read: Read, request: PointScan): AsyncGenerator<GroupRows> {
+export async function* scanValues(read: Read, asked: PointScan): AsyncGenerator<GroupRows> {
+  const request = isCopy(asked) ? await withDistinctFields(read, asked) : asked
+  if (request.fields.length === 0) return
   const selection = await finishWith(selectValues(read.source, request, true), read.pause)
   const { rowLimitPerGroup, outputFieldCount, ranking, range } = request
   const isRanked = ranking !== undefined && selection.filter !== undefined
@@ -25,21 +32,18 @@ export async function* scanValues(read: Read, request: PointScan): AsyncGenerato
   const sql = bucket === null ? compileScan(request, selection) : compileRanking(request, selection, bucket)
   const indexes = isWide(request, selection) ? indexFields(selection.fieldIds, readFields(request, selection)) : null
   let [lastGroup, takenCount] = [-1, 0]
-  const blockRows = pieceRows(request.fields.length)
-  for await (const { rowCount, columns } of read.select(sql, selection.table, blockRows)) {
-    const [groups, places, times, ...values] = columns
+  for await (const { rowCount, columns } of read.select(sql, selection.table, blockSizeOf(request))) {
+    const groups = isCopy(request) ? null : (columns[0].values as BigUint64Array)
+    const [places, times, ...values] = groups === null ? columns : columns.slice(1)
     const fields = indexes ? spreadValues(indexes, readFields(request, selection), values) : values
     for (let from = 0, to = 0; from < rowCount; from = to) {
-      to = endOfRun(groups.values as BigUint64Array, from, rowCount)
-      const group = Number(groups.values[from])
+      to = groups === null ? rowCount : endOfRun(groups, from, rowCount)
+      const group = Number(groups?.[from] ?? 0)
       let rows: GroupRows = {
         group,
         rowCount: to - from,
         timestamps: (times.values as BigInt64Array).subarray(from, to),
-        series: Uint32Array.from(
-          { length: to - from },
-          (_, row) => selection.ordinals[Number(places.values[from + row])],
-        ),
+        series: ordinalsAt((places.values as BigUint64Array).subarray(from, to), selection.ordinals),
         columns: fields.map((column) => sliceColumn(column, from, to)),
       }
       if (selection.filter === undefined) {
@@ -54,6 +58,29 @@ export async function* scanValues(read: Read, request: PointScan): AsyncGenerato
       if (rows.rowCount > 0) yield rows
     }
   }
+}
+
+/** A copy has all points of one group. They come in any order, and without the column of the group. */
+function isCopy({ wantsEveryPoint, rowLimitPerGroup }: PointScan): boolean {
+  return wantsEveryPoint === true && rowLimitPerGroup === 0
+}
+
+/** No operator computes with the rows of a copy. Its blocks are large, because each is a transaction of DuckDB. */
+function blockSizeOf(request: PointScan): Settings {
+  const { fields, outputFieldCount } = request
+  // A join of values ends its blocks by their rows alone, however long the strings are.
+  const hasStrings = fields.slice(0, outputFieldCount).some(({ type }) => type === 'string')
+  if (!isCopy(request) || hasStrings) return { max_block_size: pieceRows(fields.length) }
+  const rowCount = Math.ceil(COPIED_BLOCK_VALUES / (outputFieldCount + 2))
+  return { max_block_size: rowCount, preferred_block_size_bytes: COPIED_BLOCK_BYTES }
+}
+
+/** Reads the lower half of each place, to avoid a bigint per row. */
+function ordinalsAt(places: BigUint64Array, ordinals: Uint32Array): Uint32Array {
+  const halves = new Uint32Array(places.buffer, places.byteOffset, places.length * 2)
+  const series = new Uint32Array(places.length)
+  for (let row = 0; row < series.length; row++) series[row] = ordinals[halves[2 * row]]
+  return series
 }
 
 function firstRows(rows: GroupRows, count: number): GroupRows {
@@ -85,7 +112,7 @@ function compileScan(request: PointScan, selection: Selection): string {
   const count = !isFiltered ? 0 : peak ? 1 : Math.min(request.rowLimitPerGroup, Number.MAX_SAFE_INTEGER)
   const isLimitedByGroup = count > 0 && request.groups.length > 1
   const decidingCount = request.wantsEveryPoint ? request.fields.length : peak ? 1 : decidingFieldCount(request)
-  const sort = request.wantsEveryPoint && count === 0 ? '' : `ORDER BY g, ${order}, p ${direction}`
+  const sort = isCopy(request) ? '' : `ORDER BY g, ${order}, p ${direction}`
   const select = `SELECT ${compilePoints(request, selection, decidingCount)} ${sort} ${count === 0 ? '' : `LIMIT ${count}`}`
   // LIMIT BY must see the rows of all shards.
   return withAliases(`${select} ${isLimitedByGroup ? 'BY g' : hasManyFields ? JOIN_ON_SHARDS : ''}`, hasManyFields)
@@ -109,6 +136,6 @@ function compilePoints(request: ScanRequest, selection: Selection, decidingCount
   const hasValue = isReadBy(fieldIds, request.fields.slice(0, decidingCount))
   const columns = isWide(request, selection) ? VALUE_LISTS : readFields(request, selection).map((_, i) => `f${i}`)
   const keys = `series, time, g, p${filter ? ', k' : ''}${request.ranking ? ', c' : ''}`
-  return `${['g', 'p', 'time', ...columns]} ${from}
+  return `${[...(isCopy(request) ? [] : ['g']), 'p', 'time', ...columns]} ${from}
     ${hasManyFields ? `GROUP BY ${keys} HAVING max(${hasValue})` : `AND ${hasValue}`} AND ${filter ?? 'true'}`
 }

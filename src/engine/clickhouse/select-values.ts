@@ -24,7 +24,7 @@ import { floatLiteral, isIn, isInRange, stringLiteral } from './sql-text.js'
 export interface Read {
   readonly source: Source
   pause(): Promise<void>
-  select(sql: string, table: ExternalTable | null, blockRows?: number): AsyncIterable<Block>
+  select(sql: string, table: ExternalTable | null, blockSize?: Settings): AsyncIterable<Block>
 }
 
 /** More series go along as a table. */
@@ -68,6 +68,8 @@ export interface Selection {
   withAliases(select: string, isJoined: boolean): string
   /** `FROM … WHERE …` */
   readonly from: string
+  /** As `from`, with the overwritten values that ClickHouse still has, and without the aliases of series. */
+  readonly unmergedFrom: string
 }
 
 /** It always lists the series, even all of a measurement: ClickHouse may have others, which this node does not know yet. */
@@ -107,6 +109,7 @@ export function* selectValues(source: Source, request: ScanRequest, needsPlaces:
   const needsJoin = !isWritten && (needsPlaces || groups.length > 1 || filters.size > 1)
   const join = needsJoin ? ' ANY LEFT JOIN selection ON series = selection.id' : ''
   const isSelected = isWritten ? isIn('series', ids) : 'series IN (SELECT id FROM selection)'
+  const where = `WHERE policy = ${source.policy} AND ${isIn('field', [...fieldIds.values()].flat())} AND ${isInRange(request.range)} AND ${isSelected}`
   return {
     ordinals,
     filter: joinFilters([...filters.keys()]),
@@ -125,7 +128,8 @@ export function* selectValues(source: Source, request: ScanRequest, needsPlaces:
       )
       return `WITH ${[...keys, ...values].join(', ')} ${select}`
     },
-    from: `FROM ${source.points} FINAL${join} WHERE policy = ${source.policy} AND ${isIn('field', [...fieldIds.values()].flat())} AND ${isInRange(request.range)} AND ${isSelected}`,
+    from: `FROM ${source.points} FINAL${join} ${where}`,
+    unmergedFrom: `FROM ${source.points} ${where}`,
   }
 }
 

@@ -21,9 +21,12 @@ export interface ColumnSlice {
 
 /**
  * How many vectors are appended between two flushes. By default, the appender flushes every 100 vectors, and with ten
- * columns that call blocks the event loop for 20 to 30 ms.
+ * columns that call blocks the event loop for 20 to 30 ms. But each flush also costs 0.5 ms, however little it has. So a
+ * table of a few numbers flushes 128 columns of vectors at a time, which takes 3 ms.
  */
-const VECTORS_PER_FLUSH = 4
+function vectorsPerFlush(types: readonly ColumnType[]): number {
+  return types.includes('string') ? 4 : Math.max(4, Math.floor(128 / types.length))
+}
 
 export class ColumnAppender {
   readonly #parts: readonly PartAppender[]
@@ -61,12 +64,14 @@ export class PartAppender {
   readonly columnCount: number
   readonly #appender: DuckDBAppender
   readonly #chunk: DuckDBDataChunk
+  readonly #vectorsPerFlush: number
   #unflushedCount = 0
   readonly #scratch = new Uint32Array(VECTOR_ROWS / 32)
 
   constructor(appender: DuckDBAppender, types: readonly ColumnType[]) {
     this.columnCount = types.length
     this.#appender = appender
+    this.#vectorsPerFlush = vectorsPerFlush(types)
     const library = duckdbLibrary()
     this.#chunk = library.DuckDBDataChunk.create(types.map((type) => library[SQL_TYPE[type]]))
   }
@@ -76,7 +81,7 @@ export class PartAppender {
     for (let i = 0; i < slices.length; i++) this.#fill(i, slices[i], rowCount)
     this.#chunk.rowCount = rowCount
     this.#appender.appendDataChunk(this.#chunk)
-    if (++this.#unflushedCount >= VECTORS_PER_FLUSH) this.flush()
+    if (++this.#unflushedCount >= this.#vectorsPerFlush) this.flush()
   }
 
   flush(): void {

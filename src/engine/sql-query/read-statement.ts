@@ -122,6 +122,8 @@ class TreeWalk {
   readonly #uses = new Map<TableRef, TableUse>()
   readonly #readers: QueryNode[] = []
   readonly #tableCalls = new Set<Expression>()
+  /** The ALL in the ORDER BY of a query means its select list. In that of an aggregate, it means all columns of the FROM. */
+  readonly #sortsByAll = new Set<Expression>()
 
   constructor(text: string, isRelation: (call: Expression) => boolean) {
     this.#text = text
@@ -164,6 +166,8 @@ class TreeWalk {
     if (from !== undefined && node.sample === undefined) {
       for (const table of filteredTables(from)) this.#filters.set(table, { where, isAlone: table === from })
     }
+    for (const { expression } of (node.modifiers ?? []).flatMap(({ orders = [] }) => orders))
+      if (isKeywordAll(expression)) this.#sortsByAll.add(expression)
     for (const [key, child] of Object.entries(node)) {
       const isRecursive = key === 'right' && node.cte_name !== undefined
       if (child === from) this.#readers.push(node)
@@ -202,7 +206,8 @@ class TreeWalk {
 
   #readExpression(node: Expression): void {
     if (!EXPRESSIONS.has(node.class)) throw this.#unsupported(node, node.class)
-    if (node.class === 'STAR' || node.class === 'POSITIONAL_REFERENCE') this.hasUnnamedColumns = true
+    if ((node.class === 'STAR' && !this.#sortsByAll.has(node)) || node.class === 'POSITIONAL_REFERENCE')
+      this.hasUnnamedColumns = true
     this.expressions.push(node)
     pushAll(this.listedColumns, node.exclude_list ?? [])
     for (const { key } of node.replace_list ?? []) this.listedColumns.push(key)
@@ -239,6 +244,11 @@ function joinedTables(node: TableRef | undefined): TableRef[] {
   if (node?.type !== 'JOIN') return node === undefined ? [] : [node]
   const isRightHidden = node.join_type === 'SEMI' || node.join_type === 'ANTI'
   return [...joinedTables(node.left), ...(isRightHidden ? [] : joinedTables(node.right))]
+}
+
+/** DuckDB parses ALL as a `COLUMNS(*)` that has no place in the text. */
+function isKeywordAll({ columns, query_location_length: length }: Expression): boolean {
+  return columns === true && length === 0
 }
 
 function parameterNumberOf({ identifier = '' }: Expression): number {

@@ -18,6 +18,8 @@ export interface Expression extends SyntaxNode {
   readonly order_bys?: { readonly orders?: readonly { readonly expression: Expression }[] }
   /** Of a star. `expr` is the argument of COLUMNS. */
   readonly relation_name?: string
+  /** Of a star: it stands in `COLUMNS(…)`. */
+  readonly columns?: boolean
   readonly exclude_list?: readonly string[]
   readonly replace_list?: readonly { readonly key: string }[]
   readonly rename_list?: unknown
