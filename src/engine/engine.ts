@@ -145,7 +145,7 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   freeSeries(): Promise<void>
   /** Of this node. A restore pauses the writes to the databases that it replaces. */
   readonly pauses: Pick<WritePauses, 'take' | 'list' | 'check' | 'serverPause'>
-  readonly moves: Pick<Moves, 'report' | 'layout' | 'metadata' | 'take'>
+  readonly moves: Pick<Moves, 'report' | 'layout' | 'tables' | 'metadata' | 'take'>
   /** Notes of the last backups, left by the programs that made them. */
   readonly backups: Pick<BackupNotes, 'add' | 'list'>
   /** Rows that are lost or unreadable, until an operator accepts their loss. */

@@ -179,7 +179,7 @@ export type { Task, TaskDefinition, TaskOwner, TaskRun } from './metadata/tasks.
 export { checkTelegrafRoom, type TelegrafConfig } from './metadata/telegraf-configs.js'
 export { findToken, hasAdminLogin, hasToken } from './metadata/tokens.js'
 export type { MoveReport } from './move/describe-move.js'
-export type { PolicyLayout } from './move/move-layout.js'
+export type { PolicyLayout, TableLayout } from './move/move-layout.js'
 export type { MoveStep } from './move/moves.js'
 export { ENGINE_COUNTERS, type EngineStats } from './observe/engine-counters.js'
 export type { DatabaseInsight, EngineInsight, StorageInsight } from './observe/engine-insight.js'

@@ -85,6 +85,7 @@ export const STEP_KINDS: readonly Step['kind'][] = [
   ...RESTORES.map((how) => `restore-${how}` as const),
   ...REPAIRS.map((action) => `repair-${action}` as const),
   ...([
+    'move',
     'undo-repair',
     'drop-repair',
     'create-rollup',
@@ -127,6 +128,7 @@ export type Step = { readonly node?: number } & (
   | Restore
   | { readonly kind: 'export'; readonly format: string; readonly isByDay: boolean }
   | { readonly kind: 'backfill'; readonly isOffline: boolean }
+  | { readonly kind: 'move'; readonly isCutOver: boolean }
   | { readonly kind: 'read' }
   | { readonly kind: 'ask'; readonly questions: readonly Question[] }
 )

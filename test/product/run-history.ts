@@ -14,6 +14,7 @@ import * as change from './steps/change-rows.js'
 import { FeedCopy } from './steps/feed-copy.js'
 import { jumpClock } from './steps/jump-clock.js'
 import { expire, lose } from './steps/lose-rows.js'
+import { MoveCopy } from './steps/move-copy.js'
 import { backfill, backUp, exportAndImport, restore, tier } from './steps/move-rows.js'
 import { askQuestions, readAll, settleViews } from './steps/read-rows.js'
 import { Recovery } from './steps/recover.js'
@@ -34,6 +35,7 @@ export async function runHistory(world: World, history: History, done = new Set<
   const s3 = await FakeS3.start()
   const run = new Run(world, history.setting, await mkdtemp(path.join(tmpdir(), 'history-')), s3)
   const copy = new FeedCopy(run)
+  const moved = new MoveCopy(run)
   const seam = new SeamRun(run)
   const recovery = new Recovery(run)
   let index = 0
@@ -42,7 +44,10 @@ export async function runHistory(world: World, history: History, done = new Set<
     for (; index < history.steps.length; index++) {
       const step = history.steps[index]
       run.node = (step.node ?? 0) % run.site.urls.length
-      if (run.has(step.kind) && (await (isSeamStep(step) ? seam.step(step) : runStep(run, copy, recovery, step))))
+      if (
+        run.has(step.kind) &&
+        (await (isSeamStep(step) ? seam.step(step) : runStep(run, { copy, moved, recovery }, step)))
+      )
         done.add(step.kind)
       // The product's views may have a turn after any step.
       if (run.model.db.hasKeptRows) run.model.db.computeViews()
@@ -67,7 +72,11 @@ export async function runHistory(world: World, history: History, done = new Set<
   }
 }
 
-async function runStep(run: Run, copy: FeedCopy, recovery: Recovery, step: Exclude<Step, SeamStep>): Promise<boolean> {
+async function runStep(
+  run: Run,
+  { copy, moved, recovery }: { copy: FeedCopy; moved: MoveCopy; recovery: Recovery },
+  step: Exclude<Step, SeamStep>,
+): Promise<boolean> {
   if ('repair' in step) return await repair(run, step)
   switch (step.kind) {
     case 'write':
@@ -104,7 +113,11 @@ async function runStep(run: Run, copy: FeedCopy, recovery: Recovery, step: Exclu
       return await expire(run, copy, step.policy, step.time, step.isKilled)
     case 'jump-clock':
       return await jumpClock(run, step)
+    case 'move':
+      return await moved.move(step.isCutOver)
     case 'lose':
+      // The target of a move keeps the points that it has.
+      await moved.giveUp()
       return await lose(run, copy, step.choice)
     case 'flush':
     case 'merge': {

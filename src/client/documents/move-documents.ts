@@ -1,6 +1,6 @@
 /** What `hyperbyte move` reads from its two servers. Both have the command's version, so these are no stable interface. */
 
-import type { MetaState, MoveReport, PolicyLayout } from '../../engine/index.js'
+import type { MetaState, MoveReport, PolicyLayout, TableLayout } from '../../engine/index.js'
 
 export const MOVE_PATH = '/api/v1/move'
 
@@ -13,5 +13,7 @@ export interface ServerReport extends MoveReport {
 export interface MoveDocuments {
   readonly report: ServerReport
   readonly layout: readonly PolicyLayout[]
+  /** Of the policy `db` and `rp`, from `start` to `end` in nanoseconds. */
+  readonly tables: readonly TableLayout[]
   readonly metadata: MetaState
 }

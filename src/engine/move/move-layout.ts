@@ -4,7 +4,10 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
+import type { FieldType } from '../domain/field-type.js'
+import { type RangeSet, rangeSetOf } from '../domain/range-set.js'
 import type { TimeRange } from '../domain/time-range.js'
+import type { Place } from '../metadata/buckets/bucket-state.js'
 import type { MetaState } from '../metadata/meta-state.js'
 import { hasCopies } from '../metadata/repair-changes.js'
 import type { ShardDurations } from '../metadata/shard-durations.js'
@@ -17,6 +20,13 @@ export interface PolicyLayout {
   readonly durations: ShardDurations
   /** Ascending. A group that was dropped and made again has another `id`, which only this node knows. */
   readonly groups: readonly (TimeRange & { readonly id: number })[]
+}
+
+export interface TableLayout {
+  readonly measurement: string
+  readonly types: ReadonlyMap<string, readonly FieldType[]>
+  /** The shard groups in which it has rows. Neighbours are joined. */
+  readonly times: RangeSet
 }
 
 /** Without the copies that repairs have made. */
@@ -33,6 +43,20 @@ export function readLayout({ meta, shardGroups }: Metadata): PolicyLayout[] {
       groups: shardGroups.ofPolicy(database, name).map(({ id, startNs, endNs }) => ({ id, startNs, endNs })),
     })),
   )
+}
+
+/** The measurements of a policy that have rows in the shard groups that `range` touches. A client may just have dropped the policy. */
+export function readTables(state: Metadata, { database, retentionPolicy }: Place, range: TimeRange): TableLayout[] {
+  if (state.policy(database, retentionPolicy) === undefined) return []
+  const { fieldTypes } = state.runtime(database)
+  return fieldTypes.measurementsOf(retentionPolicy).flatMap((measurement) => {
+    const times = rangeSetOf(fieldTypes.groupsWithRows(retentionPolicy, measurement, range))
+    const types = Array.from(
+      fieldTypes.typesIn(retentionPolicy, measurement, range),
+      ([field, all]) => [field, [...all]] as const,
+    )
+    return times.length === 0 ? [] : { measurement, types: new Map(types), times }
+  })
 }
 
 /** Drops all that `layout` lacks, and creates the missing policies. A policy with other durations is dropped first. */

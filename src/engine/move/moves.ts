@@ -4,6 +4,8 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
+import type { TimeRange } from '../domain/time-range.js'
+import type { Place } from '../metadata/buckets/bucket-state.js'
 import { closeViews } from '../metadata/close-views.js'
 import { type MetaState, MOVE_LEVEL, type MovePhase } from '../metadata/meta-state.js'
 import { mapDatabases, portableMetadata, requirePhase } from '../metadata/move-mark.js'
@@ -13,7 +15,14 @@ import type { Metadata } from '../state/engine-metadata.js'
 import type { RowStore } from '../state/row-store.js'
 import type { ContinuousQueryInfo } from '../upkeep/continuous-queries.js'
 import { describeMove, findObstacles, type MoveReport } from './describe-move.js'
-import { movedDatabases, type PolicyLayout, readLayout, takeLayout } from './move-layout.js'
+import {
+  movedDatabases,
+  type PolicyLayout,
+  readLayout,
+  readTables,
+  type TableLayout,
+  takeLayout,
+} from './move-layout.js'
 
 /** `peer` is the address of the other server. */
 export type MoveStep = {
@@ -55,6 +64,10 @@ export class Moves {
 
   layout(): PolicyLayout[] {
     return readLayout(this.#parts.state)
+  }
+
+  tables(place: Place, range: TimeRange): TableLayout[] {
+    return readTables(this.#parts.state, place, range)
   }
 
   /** The metadata as the target must have it. Throws `conflict` while it can still change. */

@@ -7,19 +7,17 @@
 import pLimit from 'p-limit'
 import { ClientError } from '../../client/client-error.js'
 import type { HttpClient } from '../../client/http-client.js'
-import { listFields } from '../../client/list-schema.js'
-import { ALL_TIME, rangeSetOf, type TimeRange } from '../../engine/client.js'
+import { ALL_TIME, type TimeRange } from '../../engine/client.js'
 import { decodeSeriesKey, type PolicyLayout, printJson, type RemovalChange } from '../../engine/index.js'
 import { applyRemoval } from '../changes/apply-removal.js'
 import { fetchChanges } from '../changes/fetch-changes.js'
 import { splitChanges } from '../changes/split-changes.js'
-import { joinTypes } from '../diff/side-reader.js'
 import type { ProgressSink } from '../progress.js'
 import { retryBusy } from '../retry.js'
-import { clipRanges } from '../rows/time-ranges.js'
+import { listWork, type TableWork } from './list-work.js'
 import type { MoveRecord } from './move-record.js'
 import { readDocument, takeStep } from './move-server.js'
-import { proveTable, type TableProof, TypeConflict } from './prove-table.js'
+import { proveTable, TypeConflict } from './prove-table.js'
 import { type TablePlace, Unproved } from './unproved.js'
 
 export interface MoveContext {
@@ -30,8 +28,6 @@ export interface MoveContext {
   readonly progress: ProgressSink
   readonly signal: AbortSignal
 }
-
-type TableWork = Pick<TableProof, 'table' | 'ranges'> & { readonly policy: PolicyLayout }
 
 /** A long copy reads the feed this often, so that its position does not expire. */
 const ROUND_MS_MAX = 300_000
@@ -63,7 +59,7 @@ export class CatchUp {
       record.unproved.add({ database: policy.database, retentionPolicy: policy.name, measurement: '' }, added)
     }
     const groups = new Set(layout.flatMap((policy) => policy.groups.map((group) => groupKey(policy, group))))
-    const work = await this.#listWork(layout, signal)
+    const work = await listWork({ source, target, signal }, layout, record.unproved.list())
     record.unproved = new Unproved(work.map(({ table, ranges }) => ({ ...table, ranges })))
     record.save({ groups })
     if (work.length === 0) return 'idle'
@@ -120,30 +116,6 @@ export class CatchUp {
       record.unproved.add({ database, retentionPolicy: '', measurement: '' }, [ALL_TIME])
     record.facts.position = null
     await this.#readFeed(signal)
-  }
-
-  /** Names each unproved table, and cuts its times at the edges of the shard groups. No point lies outside these. */
-  async #listWork(layout: readonly PolicyLayout[], signal: AbortSignal): Promise<TableWork[]> {
-    const { source, target, record } = this.#context
-    const byDatabase = Map.groupBy(record.unproved.list(), ({ database }) => database)
-    const work: TableWork[] = []
-    for (const policy of layout) {
-      const place = { database: policy.database, retentionPolicy: policy.name }
-      const marks = byDatabase.get(place.database)?.filter((each) => [policy.name, ''].includes(each.retentionPolicy))
-      if (!marks?.length || policy.groups.length === 0) continue
-      const byMeasurement = Map.groupBy(marks, ({ measurement }) => measurement)
-      const sides = await Promise.all(
-        [source, target].map((server) => retryBusy(() => listFields({ target: server, ...place }), signal)),
-      )
-      for (const measurement of new Set(sides.flatMap((fields) => [...fields.keys()]))) {
-        const own = [measurement, ''].flatMap((name) => byMeasurement.get(name) ?? [])
-        const times = rangeSetOf(own.flatMap(({ ranges }) => ranges))
-        const ranges = times.length === 0 ? [] : policy.groups.flatMap((group) => clipRanges(times, group))
-        const types = joinTypes(...sides.flatMap((fields) => fields.get(measurement) ?? []))
-        if (ranges.length > 0) work.push({ policy, table: { ...place, measurement, types }, ranges })
-      }
-    }
-    return work
   }
 
   async #prove(work: readonly TableWork[], outer: AbortSignal): Promise<void> {

@@ -12,8 +12,9 @@ export async function readDocument<Part extends keyof MoveDocuments>(
   client: HttpClient,
   part: Part,
   signal: AbortSignal,
+  search: Readonly<Record<string, string>> = {},
 ): Promise<MoveDocuments[Part]> {
-  const { text } = await retryBusy(() => client.getText(MOVE_PATH, { search: { part } }), signal)
+  const { text } = await retryBusy(() => client.getText(MOVE_PATH, { search: { part, ...search } }), signal)
   return parseJson(text) as MoveDocuments[Part]
 }
 

@@ -123,3 +123,18 @@ test('a move must not change whether clients need a login', async () => {
   expect(check({ logins: 'never' }, { logins: 'always' })).toThrow('the target needs logins')
   expect(check({ logins: 'always', isVersion2: true }, { logins: 'on-version-2' })).not.toThrow()
 })
+
+test.each(['a\rb v=1 1', 'cpu a\0b=1,v=2 1'])('%j, which no query can name, stops the move', async (line) => {
+  const { from, move } = await openMove()
+  await from.write(line)
+  await expect(move(60_000)).rejects.toThrow('because of a control character')
+})
+
+test('a measurement is read only in the shard groups in which it has rows', async () => {
+  const { from, target, move, expectEqual } = await openMove()
+  await from.write(Array.from({ length: 10 }, (_, i) => `m${i} v=1 ${BigInt(i) * 7n * DAY_NS}`).join('\n'))
+  const reads = vi.spyOn(target, 'readColumns')
+  await move(null)
+  expect(reads).toHaveBeenCalledTimes(2 * 10)
+  await expectEqual()
+})

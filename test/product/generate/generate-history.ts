@@ -50,6 +50,7 @@ export function generateHistory(seed: number, roundCount: number): History {
   const clockDice = new Dice(seed)
   const fluxDice = new Dice(seed)
   const hasRollup = seed % 2 === 1
+  const isMoving = seed % 4 < 2
   const steps: Step[] = [write1(dice), write1(dice), { kind: 'write', write: { ...write(dice), database: 'other' } }]
   if (seed % 3 === 0) steps.push({ kind: 'write', write: largeWrite(dice) })
   for (const view of dice.shuffled(views)) steps.push({ kind: 'create-view', view, isTargetShort: dice.chance(0.5) })
@@ -61,6 +62,7 @@ export function generateHistory(seed: number, roundCount: number): History {
     if ((seed + round) % 6 === 4) steps.push({ kind: 'write', write: sparseWrite(shapeDice) })
     steps.push(...changes(dice), ...overwrites(dice))
     if ((seed + round) % 5 === 2) steps.push({ kind: 'switch-layout' }, { kind: 'merge', isAwaited: false })
+    if (isMoving) steps.push({ kind: 'move', isCutOver: false })
     if (hasRollup) steps.push(...rollUp(rollupDice, round))
     // The same questions, while the rows travel from memory to the bucket.
     if ((seed + round) % 4 === 1) {
@@ -83,6 +85,7 @@ export function generateHistory(seed: number, roundCount: number): History {
         isEncrypted: new Dice(seed + round).chance(0.25),
       })
     steps.push({ kind: 'read' }, ask)
+    if (isMoving) steps.push({ kind: 'move', isCutOver: (seed + round) % 3 !== 0 })
   }
   steps.push(...closeUp(dice))
   return { setting: dice.setting, steps: steps.map((step) => ({ ...step, node: dice.below(3) })) }

@@ -10,12 +10,21 @@ import { logChangeByRoute } from '../statement-log.js'
 /** One step has all metadata. `http.max-body-size` applies too. */
 const STEP_BYTES_MAX = 64 * 2 ** 20
 
-const DOCUMENTS: { readonly [Part in keyof MoveDocuments]: (context: ServerContext) => MoveDocuments[Part] } = {
+const DOCUMENTS: {
+  readonly [Part in keyof MoveDocuments]: (context: ServerContext, exchange: Exchange) => MoveDocuments[Part]
+} = {
   report: ({ engine, settings: { isAuthEnabled, isAuthByVersion } }) => ({
     ...engine.moves.report(),
     logins: isAuthEnabled ? 'always' : isAuthByVersion ? 'on-version-2' : 'never',
   }),
   layout: ({ engine }) => engine.moves.layout(),
+  tables: ({ engine }, exchange) => {
+    const [startNs, endNs] = ['start', 'end'].map((name) => parseNs(exchange.param(name)))
+    return engine.moves.tables(
+      { database: exchange.param('db'), retentionPolicy: exchange.param('rp') },
+      { startNs, endNs },
+    )
+  },
   metadata: ({ engine }) => engine.moves.metadata(),
 }
 
@@ -31,9 +40,15 @@ export async function serveMove(context: ServerContext, exchange: Exchange): Pro
     return exchange.noContent()
   }
   const part = exchange.param('part')
-  if (!Object.hasOwn(DOCUMENTS, part)) throw new HyperbyteError('invalid', 'part must be report, layout or metadata')
-  const document = DOCUMENTS[part as keyof MoveDocuments](context)
+  if (!Object.hasOwn(DOCUMENTS, part))
+    throw new HyperbyteError('invalid', 'part must be report, layout, tables or metadata')
+  const document = DOCUMENTS[part as keyof MoveDocuments](context, exchange)
   exchange.body(200, 'application/json', printJson(document), 'Cache-Control', 'no-store')
+}
+
+function parseNs(text: string): bigint {
+  if (/^-?\d{1,20}$/.test(text)) return BigInt(text)
+  throw new HyperbyteError('invalid', 'start and end must be nanoseconds')
 }
 
 function parseStep(body: Uint8Array): MoveStep {

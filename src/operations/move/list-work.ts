@@ -1,0 +1,68 @@
+/** Turns the unproved times of a move into work: the tables, each with the times in which one of the servers has rows, cut at its shard groups. */
+
+import { ClientError } from '../../client/client-error.js'
+import type { HttpClient } from '../../client/http-client.js'
+import { rangeAround, rangeSetOf } from '../../engine/client.js'
+import type { PolicyLayout } from '../../engine/index.js'
+import { joinTypes } from '../diff/side-reader.js'
+import { clipRanges, subtractRanges } from '../rows/time-ranges.js'
+import { readDocument } from './move-server.js'
+import type { TableProof } from './prove-table.js'
+import type { UnprovedTable } from './unproved.js'
+
+export type TableWork = Pick<TableProof, 'table' | 'ranges'> & { readonly policy: PolicyLayout }
+
+type Servers = Record<'source' | 'target', HttpClient> & { readonly signal: AbortSignal }
+
+/** Throws `rejected` for a name that no query can have. */
+export async function listWork(
+  servers: Servers,
+  layout: readonly PolicyLayout[],
+  unproved: readonly UnprovedTable[],
+): Promise<TableWork[]> {
+  const byDatabase = Map.groupBy(unproved, ({ database }) => database)
+  const work: TableWork[][] = []
+  for (const policy of layout) {
+    const own = byDatabase.get(policy.database)?.filter((each) => [policy.name, ''].includes(each.retentionPolicy))
+    if (own?.length) work.push(await listInPolicy(servers, policy, own))
+  }
+  return work.flat()
+}
+
+async function listInPolicy(
+  { source, target, signal }: Servers,
+  policy: PolicyLayout,
+  unproved: readonly UnprovedTable[],
+): Promise<TableWork[]> {
+  const { database, name: retentionPolicy, groups } = policy
+  const { startNs, endNs } = unproved.flatMap(({ ranges }) => ranges).reduce(rangeAround)
+  const search = { db: database, rp: retentionPolicy, start: String(startNs), end: String(endNs) }
+  const tables = await Promise.all([source, target].map((server) => readDocument(server, 'tables', signal, search)))
+  const byMeasurement = Map.groupBy(unproved, ({ measurement }) => measurement)
+  return [...Map.groupBy(tables.flat(), ({ measurement }) => measurement)].flatMap(([measurement, sides]) => {
+    const wanted = rangeSetOf(
+      [measurement, ''].flatMap((name) => byMeasurement.get(name) ?? []).flatMap(({ ranges }) => ranges),
+    )
+    const empty = subtractRanges(
+      wanted,
+      sides.flatMap(({ times }) => times),
+    )
+    const times = subtractRanges(wanted, empty)
+    if (times.length === 0) return []
+    const table = { database, retentionPolicy, measurement, types: joinTypes(...sides.map(({ types }) => types)) }
+    requireQuotable(table)
+    // A shard group that is younger than the layout is left to the next round.
+    const ranges = groups.flatMap((group) => clipRanges(times, group))
+    return ranges.length === 0 ? [] : { policy, table, ranges }
+  })
+}
+
+/** InfluxQL has no escape for a carriage return or NUL. */
+function requireQuotable({ database, retentionPolicy, measurement, types }: TableWork['table']): void {
+  const name = [database, retentionPolicy, measurement, ...types.keys()].find((each) => /[\r\0]/.test(each))
+  if (name === undefined) return
+  const place = JSON.stringify(`${database}.${retentionPolicy}.${measurement}`)
+  throw new ClientError('rejected', `${place} cannot move, because of a control character in ${JSON.stringify(name)}`, {
+    hint: 'rename or drop it on the source; a statement can name it by a bound parameter, as in params={"name":{"identifier":"…"}}',
+  })
+}
