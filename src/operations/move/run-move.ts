@@ -84,6 +84,8 @@ async function retireSource(run: MoveRun, catchUp: CatchUp, pauseMsMax: number):
       await takeStep(source, { kind: 'pause', ...step }, signal)
       await retryConflict(() => takeStep(source, { kind: 'retire', ...step }, signal), signal)
       while ((await catchUp.runRound(signal)) !== 'idle');
+      // The source may refuse to close a rollup, and must then go on.
+      await readDocument(source, 'metadata', signal)
       record.save({ stage: 'installing' })
       return startMs
     } catch (error) {
