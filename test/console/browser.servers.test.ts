@@ -217,6 +217,38 @@ test('a reader and a narrow token see and change nothing beyond their rights', a
   expect(await ask(url, 'SELECT count(celsius) FROM heat', ADMIN)).toContain(',72]')
 })
 
+test('an admin creates a token with a tag, and its login sees only its series', async () => {
+  const url = await serve(LOCKED)
+  await ask(url, `CREATE USER admin WITH PASSWORD '${PASSWORD}' WITH ALL PRIVILEGES; CREATE DATABASE sensors`)
+  await post(url, '/write?db=sensors', `${dayWithSpike()}\nheat,room=secret celsius=1\nsecret v=1`, ADMIN)
+  const { page: admin } = await visit(url, '#connect')
+  await fill(admin, { 'User name': 'admin', Password: PASSWORD })
+  await click(admin, 'Log in')
+  await choose(admin, 'Grafana')
+  await fill(admin, { 'Name of its token': 'tenant', 'Only for the tag (optional)': 'attic' })
+  await click(admin, 'Create the token')
+  await see(admin, 'write the tag as KEY=VALUE')
+  await fill(admin, { 'Only for the tag (optional)': 'room=attic' })
+  await click(admin, 'Create the token')
+  await see(admin, 'tag_read:sensors, room=attic')
+  const [token] = /hb_[\w-]+/.exec((await admin.getByText(/hb_/).first().textContent())!)!
+
+  const { page, problems } = await visit(url)
+  await choose(page, 'Token')
+  await fill(page, { Token: token })
+  await click(page, 'Log in')
+  await see(page, 'Only room=attic')
+  await see(page, '1 series')
+  await see(page, 'SELECT')
+  expect(await page.textContent('body')).not.toMatch(/secret|(?<!Influx)SQL|Correct|at most/)
+  await runText(page, 'SHOW SERIES')
+  await see(page, 'heat,room=attic')
+  expect(await page.textContent('body')).not.toContain('secret')
+  await click(page, 'Connect', 'link')
+  await see(page, 'Only an admin can create a token')
+  expect(problems).toEqual([])
+})
+
 test('names and values stay text, in the page and in its CSV', async () => {
   const url = await serve()
   const random = new Random(7)

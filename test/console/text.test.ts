@@ -48,6 +48,16 @@ test('the settings of a client keep any name as it is', () => {
   }
 })
 
+test('the settings for a token with a tag write points with that tag', () => {
+  const token = { name: 'n', value: 'v', tag: { key: 'the site', values: ["a,b's"] } }
+  const connection = { url: 'http://host', policy: { database: 'd', bucket: 'd' }, organization: '', token }
+  expect(parseToml(CLIENTS.telegraf.settings(connection)).processors.override).toEqual([
+    { tags: { 'the site': "a,b's" } },
+  ])
+  const [, line] = splitShellWords(CLIENTS.curl.settings(connection).split('\n').at(-1))
+  expect(line).toBe("example,the\\ site=a\\,b's celsius=21.5")
+})
+
 test('no range has more than 1,502 intervals, and any address is a view', () => {
   const { span } = parseView('#x?from=0001-01-01&to=9999-01-01&fn=DROP&language=%')
   for (const each of [...RECENT_SPANS.keys(), span]) {

@@ -1,7 +1,8 @@
 /** The finished settings with which a client reaches one policy of this server. Pure. */
 
 import type { SessionDocument, SessionPolicy } from '../../client/documents/session-document.js'
-import { quoteForShell } from '../../engine/client.js'
+import type { TokenTag } from '../../client/documents/token-documents.js'
+import { escapeKey, quoteForShell } from '../../engine/client.js'
 import type { Language } from './view.js'
 
 export interface Connection extends Pick<SessionDocument, 'organization'> {
@@ -12,7 +13,7 @@ export interface Connection extends Pick<SessionDocument, 'organization'> {
   /** Of Grafana's data source. */
   readonly language: Language
   /** Null on a server that checks no logins. */
-  readonly token: { readonly name: string; readonly value: string } | null
+  readonly token: { readonly name: string; readonly value: string; readonly tag?: TokenTag | undefined } | null
 }
 
 type Fields = readonly (readonly [field: string, value: string])[]
@@ -37,7 +38,7 @@ export const CLIENTS = {
         `curl ${quoteForShell(`${url}/api/v2/write?${params}`)}`,
         ...(hasOwnCertificate ? ['--cacert server.pem'] : []),
         ...(token ? [`-H ${quoteForShell(`Authorization: Token ${token.value}`)}`] : []),
-        "--data-binary 'example,room=kitchen celsius=21.5'",
+        `--data-binary ${quoteForShell(`example,${examplePairOf(token?.tag)} celsius=21.5`)}`,
       ].join(' \\\n  ')
     },
   },
@@ -53,6 +54,7 @@ export const CLIENTS = {
         `  bucket = ${quote(policy.bucket)}`,
         ...(token ? [`  token = ${quote(token.value)}`] : []),
         ...(hasOwnCertificate ? ['  tls_ca = "/etc/telegraf/server.pem"'] : []),
+        ...(token?.tag ? overrideOf(token.tag) : []),
       ].join('\n'),
   },
   homeassistant: {
@@ -111,6 +113,15 @@ const GRAFANA_SOURCES = {
     ['Version', '15'],
   ],
 } satisfies Record<Language, (connection: Connection) => Fields>
+
+function examplePairOf(tag: TokenTag | undefined): string {
+  return tag ? `${escapeKey(tag.key)}=${escapeKey(tag.values[0])}` : 'room=kitchen'
+}
+
+/** The usual configuration has `[global_tags]` already, and TOML allows no second one. */
+function overrideOf({ key, values }: TokenTag): string[] {
+  return ['', '[[processors.override]]', '  [processors.override.tags]', `    ${quote(key)} = ${quote(values[0])}`]
+}
 
 function fieldsIf(isNeeded: boolean, fields: Fields): Fields {
   return isNeeded ? fields : []

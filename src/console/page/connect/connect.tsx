@@ -4,9 +4,11 @@ import { useState } from 'react'
 import type { SessionPolicy } from '../../../client/documents/session-document.js'
 import {
   type CreatedTokens,
+  pairsOf,
   parsePairs,
   TOKENS_PATH,
   type TokenDocument,
+  type TokenTag,
 } from '../../../client/documents/token-documents.js'
 import type { Change } from '../../model/change.js'
 import { CLIENTS, type ClientName, type Connection } from '../../model/client-settings.js'
@@ -28,6 +30,7 @@ interface NewToken {
   readonly name: string
   readonly value: string
   readonly scope: string
+  readonly tag: TokenTag | undefined
 }
 
 const TITLES = new Map(Object.entries(CLIENTS).map(([name, { title }]) => [name as ClientName, title]))
@@ -92,6 +95,7 @@ export function Connect() {
           {needsToken && token && (
             <Notice kind="success">
               The settings below have the token {token.name}. Copy them now: the server cannot show it again.
+              {token.tag && ` It works only for points with the tag ${pairsOf(token.tag)}.`}
             </Notice>
           )}
           {(token || hasToken || !makesTokens || isPostgres) && (
@@ -154,7 +158,7 @@ function TokenForm({
           `the token ${name} was created, but the response with its value was lost. Revoke it below, and create it again`,
         )
       })
-    onToken({ name, scope, value: tokens[0].value! })
+    onToken({ name, scope, tag, value: tokens[0].value! })
   }
   return (
     <form
