@@ -23,12 +23,16 @@ export function narrowCatalog(whole: Catalog, tag: AllowedTag | undefined): Cata
       whole.seriesIndex(database),
       (index) => new NarrowedIndex(index, whole.seriesTable(database), tag),
     )
+  // SHOW statements ask again for each measurement. The whole list is another array after each change.
+  const lists = new Map<readonly string[], readonly string[]>()
   return {
     isNarrowed: true,
     seriesIndex,
     measurementsOf: (database, policy) => {
       const index = seriesIndex(database)
-      return whole.measurementsOf(database, policy).filter((measurement) => index.hasMeasurement(measurement))
+      return lists.getOrInsertComputed(whole.measurementsOf(database, policy), (names) =>
+        names.filter((name) => index.hasMeasurement(name)),
+      )
     },
     fieldTypes: (table, range) =>
       seriesIndex(table.database).hasMeasurement(table.measurement) ? whole.fieldTypes(table, range) : NO_FIELDS,
