@@ -18,7 +18,7 @@ export async function measureTokens(
   kind: ServerKind,
   { workDir, seed, scale }: { workDir: string; seed: number; scale: number },
 ): Promise<TokensResult> {
-  const locked = withEnvironment(kind, { HYPERBYTE_HTTP_AUTH_ENABLED: 'true', HYPERBYTE_HTTP_ADMIN_PASSWORD: PASSWORD })
+  const locked = withAdmin(kind)
   const withUser = await BenchServer.start(locked, join(workDir, 'one-user'))
   const withTokens = await BenchServer.start(locked, join(workDir, 'tokens'))
   const q = `CREATE DATABASE ${DATABASE}; CREATE USER device WITH PASSWORD '${PASSWORD}'; GRANT WRITE ON ${DATABASE} TO device`
@@ -64,11 +64,19 @@ export async function measureTokens(
   return { userRate: userRate!, tokenRate: tokenRate!, bulkMs, singleMs }
 }
 
-async function postAsAdmin({ port }: BenchServer, path: string, body: string | URLSearchParams): Promise<unknown> {
+export function withAdmin(kind: ServerKind): ServerKind {
+  return withEnvironment(kind, { HYPERBYTE_HTTP_AUTH_ENABLED: 'true', HYPERBYTE_HTTP_ADMIN_PASSWORD: PASSWORD })
+}
+
+export async function postAsAdmin(
+  { port }: BenchServer,
+  path: string,
+  body: string | URLSearchParams,
+): Promise<unknown> {
   const headers = { authorization: `Token admin:${PASSWORD}` }
   const response = await fetch(`http://127.0.0.1:${port}${path}`, { method: 'POST', headers, body })
   if (!response.ok) throw new Error(`${path} answered ${response.status}: ${await response.text()}`)
-  return await response.json()
+  return response.status === 204 ? null : await response.json()
 }
 
 /** Each login has its own connection. */

@@ -22,6 +22,7 @@ const PARTS = [
   'growth',
   'churn',
   'tokens',
+  'sites',
   'tenants',
   'buckets',
   'flux',
@@ -131,6 +132,7 @@ HYPERBYTE_INFLUXD1, HYPERBYTE_INFLUXD2 and HYPERBYTE_VICTORIA_METRICS name the p
                          against their plain forms); writes (single points); visible (a point and its query);
                          churn (memory while a million series come and go; --scale multiplies them);
                          tokens (devices with a token each against one user; --scale multiplies the requests);
+                         sites (panels of one site among 1000, with a token for its tag and with an ordinary one);
                          neighbours (small writes beside each kind of heavy work; --scale multiplies rows and time);
                          buckets (1000 against ten, each with a mapping and a token; --scale multiplies them);
                          tenants (100 and 1000 with a rollup each, and 10,000 users; --scale multiplies them);

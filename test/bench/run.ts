@@ -41,6 +41,7 @@ import { measureRepairs } from './measure-repairs.js'
 import { measureRestart } from './measure-restart.js'
 import { measureRollups } from './measure-rollups.js'
 import { measureShape } from './measure-shapes.js'
+import { measureSites } from './measure-sites.js'
 import { measureSlowReader } from './measure-slow-reader.js'
 import { measureSql } from './measure-sql.js'
 import { measureStatements, STATEMENT_LOADS } from './measure-statements.js'
@@ -203,6 +204,10 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
   if (has('tokens')) {
     announce('a token for each device')
     measured.tokens = await measureTokens(withoutStallProbe(kinds.at(-1)!), run)
+  }
+  if (has('sites')) {
+    announce('a token for one site')
+    measured.sites = await measureSites(withoutStallProbe(kinds.at(-1)!), run)
   }
   if (has('neighbours')) {
     announce('small writes beside heavy work')

@@ -5,10 +5,24 @@ import type { HistoryResult } from '../measure-history.js'
 import type { LoadResult } from '../measure-load.js'
 import type { MemoryResult } from '../measure-memory.js'
 import type { FamilyResult } from '../measure-queries.js'
+import type { SitesResult } from '../measure-sites.js'
 import type { TokensResult } from '../measure-tokens.js'
 import type { TrickleResult } from '../measure-trickle.js'
 import { geometricMean } from '../statistics.js'
-import { atMost, faster, limited, mebibytes, percent, type Row, rate, ratioRow, shorter, tenth, whole } from './row.js'
+import {
+  atMost,
+  faster,
+  hundredth,
+  limited,
+  mebibytes,
+  percent,
+  type Row,
+  rate,
+  ratioRow,
+  shorter,
+  tenth,
+  whole,
+} from './row.js'
 
 const INGEST_SPEEDUPS = { fleet: 3, home: 3, devices: 2, events: 2.5 } satisfies Record<RealLoadName, number>
 const PANEL_SPEEDUP = 3
@@ -151,4 +165,13 @@ export function tokenRows(result: TokensResult | undefined): Row[] {
     limited('tokens: ms to create 9,990 in ten requests', [result.bulkMs], whole),
     limited('tokens: ms to create one more', [result.singleMs], tenth),
   ]
+}
+
+export function siteRows(result: SitesResult | undefined): Row[] {
+  return (result ?? []).flatMap(({ panel, ordinary, tagged }) => [
+    limited(`sites: ${panel}, ms with an ordinary token`, [ordinary.ms], hundredth),
+    atMost(`sites: ${panel}, time with a tag against that`, tagged.ms / ordinary.ms, 1.5, hundredth),
+    limited(`sites: ${panel}, ms of CPU with an ordinary token`, [ordinary.cpuMs], hundredth),
+    atMost(`sites: ${panel}, CPU with a tag against that`, tagged.cpuMs / ordinary.cpuMs, 1.5, hundredth),
+  ])
 }

@@ -30,6 +30,7 @@ import type { RepairsResult } from '../measure-repairs.js'
 import type { RestartResult } from '../measure-restart.js'
 import type { RollupsResult } from '../measure-rollups.js'
 import type { ShapeResult } from '../measure-shapes.js'
+import type { SitesResult } from '../measure-sites.js'
 import type { SlowReaderResult } from '../measure-slow-reader.js'
 import type { SqlResult } from '../measure-sql.js'
 import type { StatementsResult } from '../measure-statements.js'
@@ -46,7 +47,7 @@ import { clusterRows, healingRows, idleRows } from './cluster-rows.js'
 import { fluxRows } from './flux-rows.js'
 import { inputRows } from './input-rows.js'
 import { largeRows } from './large-rows.js'
-import { historyRows, loadRows, memoryRows, smallMachineRows, tokenRows, trickleRows } from './load-rows.js'
+import { historyRows, loadRows, memoryRows, siteRows, smallMachineRows, tokenRows, trickleRows } from './load-rows.js'
 import { neighbourRows } from './neighbour-rows.js'
 import { openDashboardTables } from './open-dashboard-tables.js'
 import { repairRows } from './repair-rows.js'
@@ -88,6 +89,7 @@ export type Measurements = {
   slowReader?: SlowReaderResult
   growth?: GrowthResult[]
   tokens?: TokensResult
+  sites?: SitesResult
   neighbours?: NeighbourResult[]
   flux?: FluxResult[]
   openDashboard?: OpenDashboardResult
@@ -138,6 +140,7 @@ export function renderReport(measured: Measurements): string {
     ...slowReaderRows(measured.slowReader),
     ...growthRows(measured.growth),
     ...tokenRows(measured.tokens),
+    ...siteRows(measured.sites),
     ...neighbourRows(measured.neighbours),
     ...fluxRows(measured.flux),
     ...tenantRows(measured.tenants),
