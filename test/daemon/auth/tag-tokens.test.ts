@@ -1,7 +1,9 @@
 /** Tokens with a tag: how they are created, what refuses them, and the rules of their writes. test/product/tags compares their answers. */
 
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { type IncomingMessage, request } from 'node:http'
+import path from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { TokenOrder } from '../../../src/client/documents/token-documents.js'
@@ -11,9 +13,13 @@ import { databaseAuthorizerOf } from '../../../src/daemon/auth/query-authorizer.
 import { tokenAdminOf } from '../../../src/daemon/auth/token-admin.js'
 import { findRoute, PREFIX_ROUTES, ROUTES } from '../../../src/daemon/http/route-table.js'
 import type { Engine } from '../../../src/engine/index.js'
+import { parseQuery } from '../../../src/engine/influxql/parse-query.js'
+import { Registry } from '../../../src/engine/registry/registry.js'
 import { carryTokens } from '../../../src/operations/backfill/carry-hashes.js'
 import { openTestEngine, TEST_NOW_NS, type TestEngine } from '../../engine/open-test-engine.js'
+import { pointsOfDays, RollupUnderTest } from '../../engine/rollups/open-rollup.js'
 import { TestMembers } from '../../engine/test-members.js'
+import { REFUSED_STATEMENTS } from '../../product/tags/refused-statements.js'
 import { ROWS } from '../access-rows.js'
 import { openServerFor, type TestServer } from '../http/open-test-server.js'
 
@@ -80,7 +86,7 @@ test.each<[string, object]>([
 })
 
 test('only these routes take the token, and all others refuse it', async () => {
-  const open = [...ROUTES, ...PREFIX_ROUTES].filter(([, route]) => route.takesTag).map(([path]) => path)
+  const open = [...ROUTES, ...PREFIX_ROUTES].filter(([, route]) => route.takesTag).map(([place]) => place)
   expect(open.sort().join(' ')).toBe(
     '/api/v1/columns /api/v1/measurements /api/v1/prom/read /api/v1/prom/write /api/v1/session /api/v2/query /api/v2/write ' +
       '/api/v3/write_lp /health /ping /query /status /write',
@@ -90,6 +96,15 @@ test('only these routes take the token, and all others refuse it', async () => {
     if (route.takesTag || route.access === 'public') continue
     expect((await send(siteA, method, target, body)).status, `${method} ${target}`).toBe(403)
   }
+})
+
+test('each kind of statement that is not listed as allowed is refused', async () => {
+  const allowed = /^show-(databases|retention-policies|measurements?|series|tag-|field-)/
+  const table = readFileSync(new URL('../../../src/engine/influxql/required-privileges.ts', import.meta.url), 'utf8')
+  const kinds = Array.from(table.matchAll(/case '([a-z-]+)':/g), ([, kind]) => kind)
+  const tried = REFUSED_STATEMENTS.map((text) => parseQuery(text, null)[0].kind as string)
+  expect(kinds.filter((kind) => !tried.includes(kind) && !allowed.test(kind))).toEqual([])
+  for (const text of REFUSED_STATEMENTS) expect((await ask(siteA, text)).status, text).toBe(403)
 })
 
 test('each scope opens only its own action on its own database', async () => {
@@ -152,6 +167,31 @@ test('sites go on writing after an admin has changed a type, or has used a name 
   expect((await write(siteA, `changed,site=a v=2i ${3n * WEEK_NS}`)).status).toBe(400)
 })
 
+test('a field keeps the type that only its rollup still has', async () => {
+  const { db: rolled } = await RollupUnderTest.open(pointsOfDays(29, 28, 'cpu,site=b'))
+  const write = {
+    database: 'db',
+    retentionPolicy: '',
+    precision: 'n',
+    format: 'line-protocol',
+    nowNs: TEST_NOW_NS,
+  } as const
+  expect(await rolled.ask('SHOW FIELD KEYS FROM autogen_1h.cpu')).not.toEqual([])
+  const { message } = await rolled.engine.write({ ...write, tag: SITE_A, body: Buffer.from('cpu,site=a v="x"') })
+  expect(message).toContain('is type string, already exists as type float')
+})
+
+test('Flux lists a measurement only for the buckets in which the token has points', async () => {
+  await db.ask('CREATE RETENTION POLICY theirs ON db DURATION INF REPLICATION 1')
+  await db.write('power,site=b watts=1 1', 'db', 'theirs')
+  const listIn = async (bucket: string) => {
+    const script = `import "influxdata/influxdb/schema" schema.measurements(bucket: "${bucket}", start: 0)`
+    return (await send(siteA, 'POST', '/api/v2/query', script, { 'content-type': 'application/vnd.flux' })).text
+  }
+  expect(await listIn('db/autogen')).toContain('power')
+  expect(await listIn('db/theirs')).not.toMatch(/power|error/)
+})
+
 test('a request ends when its value passes to a token with another tag', async () => {
   const value = await create('moving', { scopes: ['read:db'] })
   const headers = { authorization: `Token ${value}`, 'content-type': 'application/x-www-form-urlencoded' }
@@ -180,6 +220,9 @@ test('a backfill carries the tag, also to a database of another name', async () 
   onTestFinished(() => target.remove())
   const hashed = hashedTokensOf(db.engine.catalog.meta).filter(({ name }) => name === 'site-a')
   await carryTokens(tokenAdminOf(target.engine), hashed, new Map([['db', 'copy']]), expect.unreachable)
+  await target.engine.close()
+  const registry = await Registry.open(path.join(target.dataDir, 'meta'))
+  expect(await registry.features().finally(() => registry.close())).toContain('tag-tokens')
   expect(target.engine.catalog.meta.tokens).toMatchObject([
     { scopes: ['tag_read:copy', 'tag_append:copy'], tag: SITE_A, sha256: hashed[0].sha256 },
   ])

@@ -2,6 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest'
 import { closeViews, type EngineOptions, isValid, type MetaState } from '../../../src/engine/index.js'
+import { encodeSeriesKey } from '../../../src/engine/metadata/series/series-key.js'
 import type { ShardGroup } from '../../../src/engine/metadata/shard-groups.js'
 import { seriesOf } from '../../../src/engine/query/run-into.js'
 import { printJson } from '../../../src/engine/registry/json-with-bigint.js'
@@ -62,7 +63,12 @@ async function linesOf({ engine }: TestEngine, { retentionPolicy, startNs, endNs
   for await (const event of engine.query(request)) {
     if (event.kind === 'statement-end') continue
     const [{ measurement, tags, timestamps, rowCount, fields }] = seriesOf(event.frame, event.frame.name)
-    const key = [measurement, ...tags.filter(([, value]) => value !== '').map((tag) => tag.join('='))].join()
+    const key = Buffer.from(
+      encodeSeriesKey(
+        measurement,
+        tags.filter(([, value]) => value !== ''),
+      ),
+    )
     for (let row = 0; row < rowCount; row++) {
       const values = fields.flatMap(({ name, column: { type, values, validity } }) => {
         if (!isValid(validity, row)) return []

@@ -1,0 +1,24 @@
+import { onTestFinished, test } from 'vitest'
+import { openTestEngine } from '../engine/open-test-engine.js'
+import { moveInto } from '../engine/rollups/closed-rollup-contract.js'
+import { checkTagHistories, ONE_NODE, oneNode } from '../product/tags/check-tag-histories.js'
+import type { World } from '../product/tags/twin.js'
+import { repetitions } from '../support/repetitions.js'
+import { seedsFrom } from '../support/seed.js'
+import { TestDatabase } from './test-database.js'
+
+/** ClickHouse computes no rollups, so a history begins with Parquet files. */
+const MOVED: World = {
+  ...ONE_NODE,
+  move: async (nodes) => {
+    const database = TestDatabase.shared('all')
+    onTestFinished(() => database.drop())
+    const target = await openTestEngine({ hasHousekeeping: false, ...database.engineOptions() })
+    await moveInto(nodes.all[0], target)
+    await nodes.remove()
+    return oneNode(target)
+  },
+}
+
+test('a token with a tag gets the responses of a server with only its series, also through closed rollups', () =>
+  checkTagHistories(MOVED, 'default', seedsFrom(2001, repetitions({ short: 2, long: 20 }))))

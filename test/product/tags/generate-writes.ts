@@ -1,0 +1,101 @@
+/** Generates the points of a history, and sends them in each format of each route. All numbers are whole, so that sums are exact. */
+
+import { encode } from '@msgpack/msgpack'
+import { encodeColumnarMsgpack } from '../../../src/client/codec/encode-columnar-msgpack.js'
+import { encodeSnappy } from '../../../src/engine/client.js'
+import { promWriteRequest } from '../../bench/input-encoders.js'
+import { day } from '../../engine/views/open-view.js'
+import type { Random } from '../../support/random.js'
+import type { Request } from './generate-requests.js'
+import { foreignTags, MARK, ownTags } from './tag-names.js'
+
+export interface Point {
+  readonly measurement: string
+  /** As in line protocol. */
+  readonly tags: string
+  readonly value: number
+  readonly timeNs: bigint
+  readonly isOwn: boolean
+}
+
+export function ownPoint(random: Random, measurement: string, series: number, daysAgo: number): Point {
+  const timeNs = day(daysAgo, random.below(22))
+  return { measurement, tags: ownTags(series), value: random.below(100), timeNs, isOwn: true }
+}
+
+export function foreignPoint(random: Random, measurement: string, daysAgo: number): Point {
+  const timeNs = day(daysAgo, random.below(22))
+  return { measurement, tags: foreignTags(random), value: 1e6 + random.below(100), timeNs, isOwn: false }
+}
+
+/** A measurement has the same fields in all its points. */
+export function printLines(points: readonly Point[]): string {
+  const lines = points.map(({ measurement, tags, value, timeNs, isOwn }) => {
+    if (measurement === 'prom') return `prom,__name__=prom,${tags} value=${value} ${timeNs}`
+    const own = measurement === MARK ? `,${MARK}field=1` : ''
+    return `${measurement},${tags} v=${value},n=${isOwn ? value % 7 : value}i,s="${isOwn ? 's' : MARK}${value % 3}"${own} ${timeNs}`
+  })
+  return lines.join('\n')
+}
+
+/** `measurements` are those that the format can have. */
+export interface WriteWay {
+  readonly measurements: readonly string[]
+  requestOf(points: readonly Point[]): Request
+}
+
+const ANY = ['power', 'mixed', 'prom']
+
+function lineWay(target: string): WriteWay {
+  return { measurements: ANY, requestOf: (points) => ({ target, body: printLines(points) }) }
+}
+
+function tagsOf({ tags }: Point): [string, string][] {
+  const pairs = tags.split(/(?<!\\),/).map((pair) => pair.split(/(?<!\\)=/).map((part) => part.replaceAll('\\', '')))
+  return [['__name__', 'prom'], ...(pairs as [string, string][])]
+}
+
+export const WRITE_WAYS: readonly WriteWay[] = [
+  lineWay('/write?db=db'),
+  lineWay('/write?db=db&restore=true&copy=true'),
+  lineWay('/api/v2/write?bucket=db'),
+  lineWay('/api/v3/write_lp?db=db&precision=ns'),
+  {
+    measurements: ['prom'],
+    requestOf: (points) => {
+      const allSeries = points.map((point) => ({
+        labels: Object.fromEntries(tagsOf(point)),
+        samples: [[Number(point.timeNs / 1_000_000n), point.value] as const],
+      }))
+      return { target: '/api/v1/prom/write?db=db', body: encodeSnappy(promWriteRequest(allSeries)) }
+    },
+  },
+  {
+    measurements: ['prom'],
+    requestOf: (points) => {
+      const rows = points.map((point) => [
+        'prom',
+        Object.fromEntries(tagsOf(point)),
+        { value: point.value },
+        point.timeNs,
+      ])
+      const body = encode(rows, { useBigInt64: true, forceIntegerToFloat: true })
+      return { target: '/write?db=db', body, headers: { 'content-type': 'application/msgpack' } }
+    },
+  },
+  {
+    measurements: ['prom'],
+    requestOf: (points) => {
+      const parts = points.map((point) => ({
+        measurement: 'prom',
+        series: [tagsOf(point)],
+        seriesOfRow: null,
+        rowCount: 1,
+        timestamps: BigInt64Array.of(point.timeNs),
+        fields: [{ name: 'value', type: 'float' as const, values: Float64Array.of(point.value), validity: null }],
+      }))
+      const headers = { 'content-type': 'application/vnd.hyperbytedb.columnar-msgpack.v1' }
+      return { target: '/write?db=db', body: encodeColumnarMsgpack(parts), headers }
+    },
+  },
+]

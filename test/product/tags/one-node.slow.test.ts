@@ -1,0 +1,50 @@
+/** A token with a tag gets the responses of a server that has only its series. docs/internals/generated-test.md describes the test. */
+
+import { chunk } from 'es-toolkit'
+import { expect, test } from 'vitest'
+import { TestMembers } from '../../engine/test-members.js'
+import { repetitions, scaleTimeout } from '../../support/repetitions.js'
+import { seedsFrom } from '../../support/seed.js'
+import { checkTagHistories, ONE_NODE } from './check-tag-histories.js'
+import { totals } from './run-tag-history.js'
+import { takenPlans, type World } from './twin.js'
+
+const TIMEOUT = { timeout: scaleTimeout(300_000) }
+/** DuckDB takes four times as long as the other plans, so it has fewer histories. */
+const NAMES = [
+  'default',
+  'sql',
+  'located',
+  'sparse',
+  'spans',
+  'default',
+  'located',
+  'sparse',
+  'spans',
+  'default',
+] as const
+const BATCHES = chunk(seedsFrom(0, repetitions({ short: 20, long: 500 })), repetitions({ short: 4, long: 25 }))
+
+test.for(BATCHES.map((seeds, i) => ({ seeds, first: seeds[0], tuning: NAMES[i % NAMES.length] })))(
+  'the twins agree in the histories from $first, with the plans $tuning',
+  TIMEOUT,
+  ({ seeds, tuning }) => checkTagHistories(ONE_NODE, tuning, seeds),
+)
+
+test('the histories have taken each plan, and most of their responses had something to compare', () => {
+  console.info(totals)
+  expect([...takenPlans].sort().join(' ')).toBe('blocks cached ends first-rows kernel peaks sparse sql sql-aggregate')
+  expect(totals.filledCount / totals.comparedCount).toBeGreaterThan(0.4)
+})
+
+const CLUSTER: World = {
+  open: async (options) => {
+    const members = await TestMembers.open(2, () => options)
+    await members.agreement(1).change({ kind: 'raise-level', level: 11, instance: 'one' })
+    return { all: members.nodes, replicate: () => members.bring(2, 1, 2 ** 26), remove: async () => {} }
+  },
+}
+
+test('the twins agree on a node of a cluster that has its rows from another node', TIMEOUT, () =>
+  checkTagHistories(CLUSTER, 'default', seedsFrom(1000, repetitions({ short: 4, long: 20 }))),
+)

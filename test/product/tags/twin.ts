@@ -1,0 +1,142 @@
+/** One of the two servers of a history. It may have several nodes: the first takes the writes, and the last answers the reads. */
+
+import { tokenAdminOf } from '../../../src/daemon/auth/token-admin.js'
+import type { AllowedTag, Engine, EngineOptions } from '../../../src/engine/index.js'
+import type { Scanner } from '../../../src/engine/query/scan.js'
+import { type Answer, openServerFor, type TestServer } from '../../daemon/http/open-test-server.js'
+import type { TestEngine } from '../../engine/open-test-engine.js'
+import { runTurns } from '../../engine/views/run-turns.js'
+import type { Request } from './generate-requests.js'
+
+export interface Nodes {
+  readonly all: readonly TestEngine[]
+  /** Brings the records of the first node to the others. */
+  replicate?(): Promise<unknown>
+  remove(): Promise<unknown>
+}
+
+/** Where histories run. */
+export interface World {
+  open(options: Partial<EngineOptions>): Promise<Nodes>
+  /** Replaces the nodes in the middle of a history, once raw points have expired. */
+  move?(nodes: Nodes, options: Partial<EngineOptions>): Promise<Nodes>
+}
+
+export type Client = 'admin' | 'site'
+
+const VALUES = { admin: 'a'.repeat(32), site: 's'.repeat(32) }
+
+/** The kinds of plans that the reads of tokens with a tag have taken. */
+export const takenPlans = new Set<string>()
+
+export class Twin {
+  readonly nodes: Nodes
+  readonly #tag: AllowedTag | undefined
+  readonly #servers: readonly TestServer<Engine>[]
+  /** Runs once, before storage begins a read that has been planned. */
+  #beforeRead: (() => Promise<unknown>) | null = null
+
+  private constructor(nodes: Nodes, tag: AllowedTag | undefined, servers: readonly TestServer<Engine>[]) {
+    this.nodes = nodes
+    this.#tag = tag
+    this.#servers = servers
+    const { engine } = servers.at(-1)!
+    this.#delayReads(engine.catalog.scanner)
+    const query = engine.query.bind(engine)
+    engine.query = (request) =>
+      query({ ...request, ...(request.authorizer?.tag && { onPlan: ({ kind }) => takenPlans.add(kind) }) })
+  }
+
+  static async serve(nodes: Nodes, tag: AllowedTag | undefined): Promise<Twin> {
+    const servers = await Promise.all(nodes.all.map(({ engine }) => openServerFor(engine, { isAuthEnabled: true })))
+    return new Twin(nodes, tag, servers)
+  }
+
+  get first(): TestEngine {
+    return this.nodes.all[0]
+  }
+
+  /** Tokens that the nodes have already stay. */
+  async addTokens(): Promise<void> {
+    const admin = tokenAdminOf(this.first.engine)
+    const present = (await admin.list()).tokens.map(({ name }) => name)
+    if (!present.includes('admin')) await admin.create({ names: ['admin'], scopes: ['admin'], value: VALUES.admin })
+    if (!present.includes('site'))
+      await admin.create({ names: ['site'], scopes: ['read:db', 'append:db'], tag: this.#tag, value: VALUES.site })
+  }
+
+  /** Gives the nodes an empty database. New series then take the ordinals of the earlier ones. */
+  async empty(): Promise<void> {
+    await this.first.ask('DROP DATABASE db; CREATE DATABASE db')
+    await tokenAdminOf(this.first.engine).revoke('site')
+    await this.addTokens()
+    for (const { engine } of this.nodes.all) await engine.freeSeries()
+  }
+
+  read(client: Client, request: Request): Promise<Answer> {
+    return send(this.#servers.at(-1)!, client, request)
+  }
+
+  async write(client: Client, request: Request): Promise<Answer> {
+    const answer = await send(this.#servers[0], client, request)
+    await this.nodes.replicate?.()
+    return answer
+  }
+
+  /** Runs the statement between the planning and the first read of storage, or else at the end. */
+  async readBeside(statement: string, request: Request): Promise<Answer> {
+    this.#beforeRead = () => this.first.ask(statement)
+    const answer = await this.read('site', request)
+    await this.#beforeRead?.()
+    this.#beforeRead = null
+    return answer
+  }
+
+  async flush(): Promise<void> {
+    for (const { engine } of this.nodes.all) await engine.flush()
+  }
+
+  async merge(): Promise<void> {
+    for (const { engine } of this.nodes.all) await engine.files?.compact()
+  }
+
+  /** Computes the rollups, and lets raw points expire. */
+  async settle(): Promise<void> {
+    for (let round = 0; round < 2; round++) {
+      for (const node of this.nodes.all) await runTurns(node)
+      await this.nodes.replicate?.()
+      for (const { engine } of this.nodes.all) await engine.retention.acceptClock()
+    }
+  }
+
+  /** The nodes go on. */
+  async stopServing(): Promise<void> {
+    for (const { server } of this.#servers) await server.close()
+  }
+
+  #delayReads(scanner: Scanner): void {
+    const wait = async (): Promise<void> => {
+      const waiting = this.#beforeRead
+      this.#beforeRead = null
+      await waiting?.()
+    }
+    const { scan, aggregate, findPresent, openSnapshot } = scanner
+    scanner.scan = async function* (...args) {
+      await wait()
+      yield* scan.apply(scanner, args)
+    }
+    scanner.aggregate = (...args) => wait().then(() => aggregate.apply(scanner, args))
+    if (findPresent) scanner.findPresent = (...args) => wait().then(() => findPresent.apply(scanner, args))
+    if (openSnapshot === undefined) return
+    scanner.openSnapshot = () => {
+      const snapshot = openSnapshot.call(scanner)
+      this.#delayReads(snapshot.scanner)
+      return snapshot
+    }
+  }
+}
+
+function send(server: TestServer<Engine>, client: Client, { method, target, body, headers }: Request): Promise<Answer> {
+  const authorization = `Token ${VALUES[client]}`
+  return server.send(method ?? 'POST', target, { body, headers: { authorization, ...headers } })
+}
