@@ -25,6 +25,8 @@ export class ModelReplica {
   readonly shard: number
   sibling!: ModelReplica
   isDown = false
+  /** Its machine is off, so requests get no response. */
+  isSilent = false
   isActive = true
   /** It has not fetched a part of its sibling. */
   isBehind = false
@@ -75,11 +77,12 @@ export class ModelReplicas {
   readonly post: HttpPost = async (request) => {
     const { host, searchParams } = new URL(request.url)
     const replica = this.replicas.find(({ name }) => name === host)!
+    if (replica.isSilent) await waitForAbort(request)
     if (replica.isDown) throw Object.assign(new Error('connect ECONNREFUSED'), { isUnsent: true })
     const sql = Buffer.from(request.body[0]).toString()
     const real = forwarded(request, replica.shard, sql)
     if (sql.startsWith('SYSTEM SYNC REPLICA')) {
-      const waitsForSibling = !sql.includes(' FROM ') || sql.includes(replica.sibling.name)
+      const waitsForSibling = !sql.includes(' FROM ') || sql.includes(`'${replica.sibling.name}'`)
       return respond(replica.isBehind && waitsForSibling ? BEHIND : '')
     }
     if (sql.startsWith('SELECT version() AS')) return respond(await this.#describe(replica, real))
@@ -109,10 +112,7 @@ export class ModelReplicas {
       replica.unfetched = { ...request, body: [Buffer.concat(request.body)] }
       return respond('')
     }
-    if (quorum !== '0' && sibling.isDown) {
-      await once(request.signal, 'abort')
-      throw request.signal.reason
-    }
+    if (quorum !== '0' && sibling.isDown) await waitForAbort(request)
     return await postToClickHouse(request)
   }
 
@@ -131,6 +131,11 @@ function forwarded(request: Request, shard: number, sql: string): Request {
   const url = `${TestDatabase.shared('all').options.urls[shard - 1]}/${new URL(request.url).search}`
   const plain = sql.replace(/Replicated(\w+\()'[^']*','[^']*',?/, '$1')
   return { ...request, url, body: plain === sql ? request.body : [Buffer.from(plain)] }
+}
+
+async function waitForAbort({ signal }: Request): Promise<never> {
+  if (!signal.aborted) await once(signal, 'abort')
+  throw signal.reason
 }
 
 function respond(text: string): Awaited<ReturnType<HttpPost>> {

@@ -46,13 +46,13 @@ test.each(['quorum', 'one'] as const)(
     }
 
     async function repeat(act: () => Promise<void>, errors: string[]): Promise<void> {
-      for (; isRunning; await sleep(100)) await act().catch((error) => errors.push(error.code ?? error.message))
+      for (; isRunning; await sleep(100)) await act().catch((error) => errors.push(`${error.code}: ${error.message}`))
     }
 
     async function progress(count: () => number): Promise<void> {
       const before = count()
       await expect.poll(() => queryErrors.length > 0 || count() > before + 3, LONG).toBe(true)
-      expect(queryErrors).toEqual([])
+      expect(queryErrors.join('\n')).toBe('')
     }
 
     for (const node of [1, 2]) await write(node)
@@ -76,7 +76,9 @@ test.each(['quorum', 'one'] as const)(
       await progress(() => queryCount)
       writeErrors.length = 0
       await progress(() => (consistency === 'one' ? acknowledged.length : writeErrors.length))
-      expect(new Set(writeErrors.slice(2))).toEqual(new Set(consistency === 'one' ? [] : ['unavailable']))
+      // Each node may have had a running write. Later ones succeed, or are refused as not stored.
+      const others = writeErrors.filter((text) => consistency === 'one' || !text.startsWith('unavailable'))
+      expect(others.length, others.join()).toBeLessThanOrEqual(2)
       replica.expire()
       await progress(() => queryCount)
       replica.restart()
@@ -104,6 +106,16 @@ test('a query goes on before a probe has found the lag, and fails when a second 
   a2.isDown = true
   await allSee(a2, 'ECONNREFUSED')
   await expect(nodes.at(1).ask('SELECT v FROM m')).rejects.toThrow('up-to-date replicas')
+})
+
+test('queries go on when the machine of a replica is switched off, which a probe notices after the lag', async () => {
+  const { model, nodes, allSee } = await open('one')
+  const [a1, b1] = model.replicas
+  await nodes.at(1).write('m v=1 1')
+  a1.isDown = a1.isSilent = b1.isBehind = b1.isStale = true
+  await allSee(a1, 'no response')
+  await allSee(b1, 'lacks rows')
+  expect(await nodes.at(1).ask('SELECT v FROM m')).toEqual(['m | time=1 v=1'])
 })
 
 test('names that a crashed replica has taken along are listed again, or found long after', async () => {

@@ -8,7 +8,7 @@
 import { HyperbyteError } from '../domain/errors.js'
 import type { ClickHouseAccess } from '../ports/clickhouse-options.js'
 import type { Block } from './native-format.js'
-import { readFacts, type ServerFacts } from './read-facts.js'
+import { PROBE, readFacts, type ServerFacts } from './read-facts.js'
 import {
   explainCreation,
   findLag,
@@ -347,7 +347,10 @@ export class Servers {
    */
   async #hasSurvived(state: ServerState): Promise<boolean> {
     const facts = state.facts!
-    const left = this.#usableOf(facts.shard).filter(isReadable)
+    const readable = this.#usableOf(facts.shard).filter(isReadable)
+    // The probe of a silent replica takes longer than the sync that has found the lag.
+    const responses = await Promise.allSettled(readable.map(({ server }) => server.version(PROBE)))
+    const left = readable.filter((_, i) => responses[i].status === 'fulfilled')
     if (!left.includes(state) || 2 * left.length < facts.replicaCount) return false
     const sources = left.map((each) => each.facts!.replica!)
     return await hasInsertsOf(state.server, facts, this.tables, sources)
