@@ -54,7 +54,7 @@ EXIT CODES
     abort: Flags.boolean({ summary: 'Give up the move: the source takes changes again, and the target is emptied.' }),
     force: Flags.boolean({
       dependsOn: ['abort'],
-      summary: 'With --abort: also after the cut-over. Changes that the target has taken since stay there.',
+      summary: 'With --abort: also after the cut-over, or without the target. Changes that it has taken stay there.',
     }),
     ...yesFlag,
     ...progressFlags,

@@ -166,14 +166,14 @@ async function answersOf(url: string): Promise<unknown[]> {
   return [...answers.map(valuesOf), ...documents.map(withoutState)]
 }
 
-/** The source may still know a field whose values are all deleted, and the copies of its repairs. */
+/** The source may still know a field whose values are all deleted, and the copies of its repairs. Only the target has the view's continuous query. */
 function valuesOf(results: unknown): unknown {
   type Series = { name?: string; tags?: object; columns: string[]; values?: unknown[][] }
   const [{ series = [], error }] = results as { series?: Series[]; error?: string }[]
   const rows = series.flatMap(({ name, tags, columns, values = [] }) =>
     values.map((row) => [name, tags, Object.fromEntries(row.flatMap((v, i) => (v === null ? [] : [[columns[i], v]])))]),
   )
-  return error ?? rows.filter((row) => !JSON.stringify(row).includes('_repairs'))
+  return error ?? rows.filter((row) => !/_repairs|QUERY daily/.test(JSON.stringify(row)))
 }
 
 function withoutState(document: unknown): unknown {
@@ -197,7 +197,8 @@ test.each(seedsFrom(1, repetitions({ short: 4, long: 100 })))('history %i', asyn
     outcome = await site.move(['--cut-over', '--yes', '--max-pause', '2m'], rule)
     if (outcome.exit === 0) break
     // Only a repair or a view of the clients may hold the move up.
-    if (outcome.exit !== null) expect(outcome.stderr).toMatch(/repair \d+ is running|the view \S+ of db/)
+    if (outcome.exit !== null)
+      expect(outcome.stderr, outcome.stderr).toMatch(/repair \d+ is running|the view \S+ of db/)
     if (/the view (\S+) of db fails/.test(outcome.stderr))
       await ask(
         site.urlOf('source'),

@@ -63,6 +63,10 @@ export class MoveSite {
     await this.#start(side)
   }
 
+  loseState(): Promise<void> {
+    return rm(path.join(this.#directory, 'state'), { recursive: true })
+  }
+
   /** The exit code is null when the rule has killed the command. */
   async move(flags: readonly string[], isKilledAt: KillRule = () => false): Promise<Outcome> {
     const address = (side: Side) => `http://${LOGINS[side]}@${this.#proxies.get(side)}`

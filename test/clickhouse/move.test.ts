@@ -1,6 +1,7 @@
 /** `hyperbyte move` as an operator uses it, on a server of version 2 with logins, a rollup and a view. */
 
 import { expect, test } from 'vitest'
+import { runBin } from '../support/built-bin.js'
 import { ask, call, LOGINS, MoveSite } from './move-site.js'
 
 const ADMIN = LOGINS.source
@@ -79,24 +80,30 @@ test('the target has the version, the logins as they last were, and the history 
   expect((await call(`${site.urlOf('target')}/api/v2/telegrafs/${telegraf.id}`, operator)).status).toBe(200)
   for (const { token } of [paused, deleted]) expect(await write('target', token, 'probe v=1')).toBe(401)
   expect(await write('target', (await permit('target', 'write')).token, 'probe v=1')).toBe(204)
-  expect(document.continuous_queries).toHaveLength(1)
-  expect(await run('target', document.continuous_queries[0])).toEqual([{ statement_id: 0 }])
+  expect(JSON.stringify(await run('target', 'SHOW CONTINUOUS QUERIES'))).toContain('INTO raw.autogen.peaks')
 
+  await write('target', operator, `late v=7 ${NOW_S - 3600}`)
   await site.restart('source')
   expect(await write('source', operator, 'probe v=1')).toBe(503)
   expect(await site.move(['--cut-over'])).toMatchObject({ exit: 0 })
   expect(await site.move(['--abort', '--yes'])).toMatchObject({ exit: 7, stderr: expect.stringContaining('--force') })
   expect(await site.move(['--abort', '--force', '--yes'])).toMatchObject({ exit: 0 })
-  expect(await write('source', operator, 'probe v=1')).toBe(204)
+  expect([await write('source', operator, 'probe v=1'), await write('target', operator, 'probe v=1')]).toEqual([
+    204, 503,
+  ])
+  const both = (['target', 'source'] as const).map((side) => site.urlOf(side).replace('//', `//${ADMIN}@`))
+  const fixed = await runBin(['debug', 'diff', ...both, '--fix', '--yes'])
+  expect(JSON.stringify(await run('source', 'SELECT v FROM late')), fixed.stderr).toContain(',7]')
 })
 
-test('--abort after a kill in the pause frees the source and empties the target, and a new move succeeds', async () => {
+test('after a kill in the pause, --abort needs no state: it frees the source and empties the target, and a new move succeeds', async () => {
   const { site, write, operator } = await openSolar()
   const flags = ['--cut-over', '--yes', '--max-pause', '2m']
   await site.move(flags, (request, moment) => moment === 'after' && request.includes('step=retire'))
   expect(await write('source', operator, 'probe v=1 1')).toBe(503)
+  await site.loseState()
   const aborted = await site.move(['--abort', '--yes'])
-  expect(aborted).toMatchObject({ exit: 0, stderr: expect.stringContaining('The target is empty.') })
+  expect(aborted).toMatchObject({ exit: 0, stderr: expect.stringContaining('The target is empty') })
   expect(await write('source', operator, 'probe v=1 1')).toBe(204)
   expect(await site.move(flags)).toMatchObject({ exit: 0, stderr: expect.stringContaining('41 points') })
 })
@@ -108,6 +115,9 @@ test('a target with a database is refused before anything changes', async () => 
     exit: 7,
     stderr: expect.stringContaining('the target has databases'),
   })
-  expect(await site.move(['--abort', '--yes'])).toMatchObject({ exit: 0, stderr: expect.stringContaining('keeps all') })
+  expect(await site.move(['--abort', '--yes'])).toMatchObject({
+    exit: 0,
+    stderr: expect.stringContaining('is unchanged'),
+  })
   expect(JSON.stringify(await ask(site.urlOf('target'), LOGINS.target, 'SHOW DATABASES'))).toContain('mine')
 })

@@ -3,8 +3,7 @@
 import type { ServerReport } from '../../client/documents/move-documents.js'
 import { countedWithCommas } from '../../client/text/format-counted.js'
 
-export function describePlan(report: ServerReport): string[] {
-  const { counts, views } = report
+export function describePlan({ counts, views }: ServerReport): string[] {
   const moved = Object.entries(counts).map(([noun, count]) =>
     countedWithCommas(count, noun, `${noun.replace(/y$/, 'ie')}s`),
   )
@@ -12,31 +11,32 @@ export function describePlan(report: ServerReport): string[] {
     `The move takes ${moved.join(', ')}, and all other metadata. These replace the users and tokens of the target.`,
     'On ClickHouse, these things change:',
     '- REPAIR, new rollups, materialized views, tiering, the change feed and the archive of the WAL are refused.',
-    ...views.map(({ database, name, sourcePolicy, targetPolicy, continuation }) =>
-      continuation === null
-        ? `- The rollup ${name} of ${database} is closed. It answers for its history, and ${sourcePolicy} keeps all points from then on.`
-        : `- The view ${name} of ${database} ends. Its results stay in ${targetPolicy}.${'reason' in continuation ? ` No query can go on with it: ${continuation.reason}.` : ''}`,
-    ),
-    ...describeContinuations(report),
+    ...views.flatMap(describeView),
   ]
 }
 
-export function describeRest(report: ServerReport, target: string): string[] {
+export function describeRest(target: string): string[] {
   return [
     `Send all clients to ${target}. The source refuses all changes, and answers queries with its old points.`,
     'These stay behind: configuration files, backups, and the undo of repairs.',
-    ...describeContinuations(report),
   ]
 }
 
-export function continuationsOf({ views }: ServerReport): string[] {
-  return views.flatMap(({ continuation }) =>
-    continuation && 'statements' in continuation ? continuation.statements : [],
-  )
-}
-
-function describeContinuations(report: ServerReport): string[] {
-  const statements = continuationsOf(report).map((statement) => `  ${statement}`)
-  if (statements.length === 0) return []
-  return ['To go on with the views, run this on the target right after the cut-over:', ...statements]
+function describeView({
+  database,
+  name,
+  sourcePolicy,
+  targetPolicy,
+  continuation,
+}: ServerReport['views'][number]): string[] {
+  if (continuation === null)
+    return [
+      `- The rollup ${name} of ${database} is closed. It answers for its history, and ${sourcePolicy} keeps all points from then on.`,
+    ]
+  const end = `- The view ${name} of ${database} ends, and its results stay in ${targetPolicy}.`
+  if ('reason' in continuation) return [`${end} Nothing goes on with it: ${continuation.reason}.`]
+  return [
+    `${end} This goes on with it, without later fields and late points:`,
+    ...continuation.queries.map(({ text }) => `    ${text}`),
+  ]
 }

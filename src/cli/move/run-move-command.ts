@@ -1,14 +1,15 @@
 /** Connects `hyperbyte move` to its two servers and its state directory, asks before a new move, and words the outcome. */
 
+import { ClientError } from '../../client/client-error.js'
 import type { HttpClient } from '../../client/http-client.js'
 import { countedWithCommas } from '../../client/text/format-counted.js'
 import { formatSeconds } from '../../client/text/format-number.js'
 import { StateDirectory } from '../../operations/backfill/state-directory.js'
-import { abortMove } from '../../operations/move/abort-move.js'
+import { abortMove, type TargetFate } from '../../operations/move/abort-move.js'
 import { checkMove, type Reports } from '../../operations/move/check-move.js'
 import { MoveRecord } from '../../operations/move/move-record.js'
-import { readDocument } from '../../operations/move/move-server.js'
-import { runMove, withEitherLogin } from '../../operations/move/run-move.js'
+import { readDocument, withEitherLogin } from '../../operations/move/move-server.js'
+import { runMove } from '../../operations/move/run-move.js'
 import { type LockedRun, runLocked, type Surroundings } from '../backfill/run-locked.js'
 import { confirmDestruction } from '../confirm-destruction.js'
 import { OperationError } from '../failure/operation-error.js'
@@ -18,7 +19,7 @@ import { withClient } from '../open-client.js'
 import type { OperationSummary } from '../operation-summary.js'
 import { resumeCommand } from '../resume-command.js'
 import { talk } from '../talk/talk.js'
-import { continuationsOf, describePlan, describeRest } from './describe-move.js'
+import { describePlan, describeRest } from './describe-move.js'
 
 export type MoveFlagValues = ServerFlagValues &
   SourceFlagValues &
@@ -32,6 +33,13 @@ export type MoveFlagValues = ServerFlagValues &
 type Clients = Record<'source' | 'target' | 'heir', HttpClient>
 
 const SCHEMA = 'hyperbyte.move/1'
+
+const ANEW = 'For another move, start it with a new data directory and a new clickhouse.database.'
+const TARGET_FATES = {
+  emptied: 'The target is empty, and ready for another move.',
+  closed: `The target keeps its points, and refuses changes. ${ANEW}`,
+  untouched: 'The target is unchanged. If it has cut over, it still takes changes, so keep clients away from it.',
+} satisfies Record<TargetFate, string>
 
 export function runMoveCommand(flags: MoveFlagValues): Promise<OperationSummary> {
   const resume = () => resumeCommand(process.argv.slice(2))
@@ -54,13 +62,15 @@ async function move(clients: Clients, flags: MoveFlagValues, { reporter, signal 
   const isCopying = saved === null || saved.facts.stage === 'copying'
   const reports: Reports = {
     source: await readReport(source),
-    target: await (isCopying ? readReport(target) : withEitherLogin([heir, target], readReport)),
+    target: await (isCopying
+      ? readReport(target).catch(explainTargetLogin)
+      : withEitherLogin([heir, target], readReport)),
   }
   checkMove(reports, saved?.facts ?? null)
   if (saved === null || flags['dry-run']) {
     await checkNewMove(source, reports)
     for (const line of describePlan(reports.source)) talk.surprise(line)
-    if (flags['dry-run']) return summarise('planned', [], { continuous_queries: continuationsOf(reports.source) })
+    if (flags['dry-run']) return summarise('planned', [], {})
     await confirmDestruction(`move ${source.name} to ${target.name}`, flags.yes)
   }
   const instances = { source: reports.source.instance, target: reports.target.instance }
@@ -75,13 +85,19 @@ async function move(clients: Clients, flags: MoveFlagValues, { reporter, signal 
     return summarise('copied', lines, { proved_points: provedCount })
   }
   const pause = pauseMs === null ? '' : ` Writers were refused for ${formatSeconds(pauseMs / 1000)}.`
-  const lines = [`Moved: ${proof}, and so did the metadata.${pause}`, ...describeRest(reports.source, target.name)]
+  const lines = [`Moved: ${proof}, and so did the metadata.${pause}`, ...describeRest(target.name)]
   const details = {
     proved_points: provedCount,
     pause_ms: pauseMs && Math.round(pauseMs),
-    continuous_queries: continuationsOf(reports.source),
   }
   return summarise('moved', lines, details)
+}
+
+function explainTargetLogin(error: unknown): never {
+  if (!(error instanceof ClientError) || error.kind !== 'denied') throw error
+  const hint =
+    "give an admin's login in --to; on a new server, first create one with hyperbyte user create NAME --admin"
+  throw new ClientError('denied', `the target refuses the login: ${error.message}`, { hint, cause: error })
 }
 
 async function requireSameVersion({ source, target }: Clients): Promise<void> {
@@ -108,13 +124,9 @@ async function checkNewMove(source: HttpClient, { target }: Reports): Promise<vo
 
 async function abort(clients: Clients, flags: MoveFlagValues, { signal }: Surroundings) {
   const record = MoveRecord.read(flags.state)
-  await confirmDestruction(`give up the move, and delete the copy on ${clients.target.name}`, flags.yes)
-  const left = await abortMove({ ...clients, record, isForced: flags.force, signal })
-  const target =
-    left === null
-      ? 'The target is empty.'
-      : `The target is not empty: ${left}. For another move, start it with a new data directory and a new clickhouse.database.`
-  return summarise('aborted', ['The source takes changes.', target], { target_empty: left === null })
+  await confirmDestruction(`give up the move to ${clients.target.name}`, flags.yes)
+  const fate = await abortMove({ ...clients, record, isForced: flags.force, signal })
+  return summarise('aborted', ['The source takes changes.', TARGET_FATES[fate]], { target: fate })
 }
 
 function summarise(outcome: string, lines: readonly string[], details: object): OperationSummary {

@@ -6,6 +6,7 @@ import { clickhouseSection } from './clickhouse-section.js'
 import { continuousQuerySection } from './continuous-query-section.js'
 import { lateTaskSection } from './late-task-section.js'
 import { metadataSection } from './metadata-section.js'
+import { moveSection } from './move-section.js'
 import { repairSection } from './repair-section.js'
 import { safetySection } from './safety-section.js'
 import type { Section } from './section.js'
@@ -24,6 +25,7 @@ const BY_KEY = {
   repairs: repairSection,
   failedSafetyChecks: safetySection,
   metadataShortage: metadataSection,
+  move: moveSection,
 }
 
 type ByKey = typeof BY_KEY

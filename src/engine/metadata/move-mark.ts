@@ -39,8 +39,14 @@ const OF_SERVER: readonly string[] = [...OF_NODES, 'instance', 'clickhouse', 'mo
 export function checkMove({ move }: MetaState, changer: Changer): string | null {
   if (move === undefined || PHASES[move.phase].admits.some((each) => each === changer)) return null
   if (move.phase === 'retired')
-    return `this server has moved to ${move.peer}, and takes no changes; send them there, or see hyperbyte move --abort`
+    return `this server has moved to ${move.peer}, and takes no changes; if that one takes none either, run hyperbyte move again`
   return `this server is moving ${isSource(move) ? 'to' : 'here from'} ${move.peer}; try again`
+}
+
+/** Returns why a query would lack points, or null. The move itself reads stored points only. */
+export function checkMovedRows({ move }: MetaState, isStoredOnly: boolean): string | null {
+  if (move?.phase !== 'filling' || isStoredOnly) return null
+  return `this server is moving here from ${move.peer}, and lacks points until the cut-over; query that one`
 }
 
 export function isSource({ phase }: MoveMark): boolean {

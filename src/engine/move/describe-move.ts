@@ -1,14 +1,14 @@
 /** Tells `hyperbyte move` what a server has, what will be different after a move, and what stands in the way of a cut-over. */
 
-import { ALL_TIME } from '../domain/time-range.js'
 import { isVersion2 } from '../metadata/buckets/bucket-state.js'
 import type { ViewDefinition } from '../metadata/materialized-view.js'
 import type { MoveMark } from '../metadata/meta-state.js'
 import { isRunning } from '../metadata/repair.js'
 import { repairsOf } from '../metadata/repair-changes.js'
 import type { ViewStatus } from '../query/show/show-views.js'
-import { type Continuation, continueView } from '../query/views/continue-view.js'
+import type { Continuation } from '../query/views/continue-view.js'
 import type { Metadata } from '../state/engine-metadata.js'
+import { continuationOf } from './continue-views.js'
 import { movedDatabases } from './move-layout.js'
 
 export interface MoveReport {
@@ -46,7 +46,13 @@ export function describeMove(state: Metadata, statuses: readonly ViewStatus[]): 
       task: meta.tasks?.length ?? 0,
       'continuous query': databases.reduce((sum, each) => sum + (each.continuousQueries?.length ?? 0), 0),
     },
-    views: databases.flatMap(({ name, views = [] }) => views.map((view) => describeView(state, name, view.definition))),
+    views: databases.flatMap((database) =>
+      (database.views ?? []).map((view) => {
+        const { name, sourcePolicy, targetPolicy } = view.definition
+        const continuation = continuationOf(state, database, view)
+        return { database: database.name, name, sourcePolicy, targetPolicy, continuation }
+      }),
+    ),
     obstacles: findObstacles(state, statuses),
   }
 }
@@ -63,21 +69,4 @@ export function findObstacles({ meta }: Metadata, statuses: readonly ViewStatus[
       return `the view ${name} of ${database} has ${waitingCount} buckets to compute; wait for it`
     }),
   ]
-}
-
-function describeView(state: Metadata, database: string, definition: ViewDefinition): MovedView {
-  const { name, sourcePolicy, targetPolicy, rollup } = definition
-  const typesIn = (retentionPolicy: string) =>
-    new Map(
-      state
-        .measurementsOf(database, retentionPolicy)
-        .map((measurement) => [measurement, state.fieldTypes({ database, retentionPolicy, measurement }, ALL_TIME)]),
-    )
-  const continuation = rollup
-    ? null
-    : continueView(state.database(database)!, definition, {
-        source: typesIn(sourcePolicy),
-        target: typesIn(targetPolicy),
-      })
-  return { database, name, sourcePolicy, targetPolicy, continuation }
 }

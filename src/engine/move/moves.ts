@@ -14,6 +14,7 @@ import type { ViewStatus } from '../query/show/show-views.js'
 import type { Metadata } from '../state/engine-metadata.js'
 import type { RowStore } from '../state/row-store.js'
 import type { ContinuousQueryInfo } from '../upkeep/continuous-queries.js'
+import { continueViews } from './continue-views.js'
 import { describeMove, findObstacles, type MoveReport } from './describe-move.js'
 import {
   movedDatabases,
@@ -77,8 +78,8 @@ export class Moves {
     // A single node keeps the runs of its continuous queries apart.
     const queries = Map.groupBy(continuousQueries(), ({ database }) => database)
     const databases = mapDatabases({ ...state.meta, databases: movedDatabases(state.meta) }, (database) => {
-      const own = queries.get(database.name)?.map(({ name, text, run }) => ({ name, text, ...(run && { run }) }))
-      return own === undefined ? database : { ...database, continuousQueries: own }
+      const own = (queries.get(database.name) ?? []).map(({ name, text, run }) => ({ name, text, ...(run && { run }) }))
+      return { ...database, continuousQueries: [...own, ...continueViews(state, database)] }
     })
     return portableMetadata(closeViews({ ...state.meta, databases }, state.options.nowNs(), views()))
   }

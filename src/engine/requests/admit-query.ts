@@ -7,8 +7,9 @@
 import { type Consistency, silentNodesWarning } from '../domain/consistency.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
+import { checkMovedRows } from '../metadata/move-mark.js'
 import type { Agreement, CatchUpScope } from '../ports/agreement.js'
-import type { QueryRequest } from '../query/catalog.js'
+import type { Catalog, QueryRequest } from '../query/catalog.js'
 import { untilEnded } from '../query/pace.js'
 import { type EndWatch, watchForEnd } from '../query/query-ending.js'
 import type { ResultMessage } from '../query/result.js'
@@ -21,6 +22,7 @@ export interface AdmissionParts {
   /** Absent on a single node. */
   readonly agreement?: Pick<Agreement, 'checkQuery' | 'catchUp' | 'readConsistency'> | undefined
   readonly rows?: Pick<RowStore, 'checkReadable'>
+  readonly catalog: Catalog
   readonly queries: RunningQueries
   readonly locks?: Pick<SliceLocks, 'isAwaited'> | undefined
   /** Absent: the engine keeps no statistics of statements. */
@@ -46,7 +48,7 @@ export interface QueryDemands {
 
 type Asked = Pick<
   QueryRequest,
-  'database' | 'user' | 'observer' | 'limits' | 'signal' | 'consistency' | 'onSilentNodes' | 'reader'
+  'database' | 'user' | 'observer' | 'limits' | 'signal' | 'consistency' | 'onSilentNodes' | 'reader' | 'isStoredOnly'
 >
 
 interface CaughtUp {
@@ -82,6 +84,9 @@ export async function admitQuery(demands: QueryDemands, asked: Asked, parts: Adm
     demands.checkPrivileges()
   }
   if (demands.readsRows) parts.rows?.checkReadable()
+  const readsRows = demands.readsRows ?? demands.hasRead
+  const lack = readsRows ? checkMovedRows(parts.catalog.meta, asked.isStoredOnly ?? false) : null
+  if (lack !== null) throw new HyperbyteError('unavailable', lack)
   const { maxConcurrentQueries: countMax = 0 } = asked.limits
   if (countMax > 0 && queries.count >= countMax) {
     throw new HyperbyteError('limit-exceeded', `max-concurrent-queries limit exceeded(${queries.count}, ${countMax})`)
@@ -108,8 +113,7 @@ export async function admitQuery(demands: QueryDemands, asked: Asked, parts: Adm
   }
   try {
     const { doubt, warnings } = agreement === undefined ? CAUGHT_UP : await catchUp(agreement, demands, asked, ending)
-    const start =
-      reader !== undefined && (demands.readsRows ?? demands.hasRead) ? queries.starts?.enter(ending, reader) : null
+    const start = reader !== undefined && readsRows ? queries.starts?.enter(ending, reader) : null
     if (start) await start
     return { id, ending, progress, doubt, warnings, limit, measure, finish }
   } catch (error) {

@@ -1,48 +1,72 @@
-/** Gives up a move. The source takes changes again, and the target loses its copy. Both must never take changes at once. */
+/** Gives up a move, so that the source takes changes again. The target is emptied or closed first, because only one of them may take changes. */
 
 import { ClientError } from '../../client/client-error.js'
+import type { ServerReport } from '../../client/documents/move-documents.js'
 import type { HttpClient } from '../../client/http-client.js'
 import type { MoveRecord } from './move-record.js'
-import { readDocument, takeStep } from './move-server.js'
+import { readDocument, takeStep, withEitherLogin } from './move-server.js'
 
-export interface MoveAbort {
-  readonly source: HttpClient
-  readonly target: HttpClient
+export interface MoveAbort extends Record<'source' | 'target' | 'heir', HttpClient> {
+  /** Null when the state directory is lost. */
   readonly record: MoveRecord | null
   /** The operator accepts that changes which only the target has taken stay there. */
   readonly isForced: boolean
   readonly signal: AbortSignal
 }
 
-/** Returns why the target is not empty again, or null. Throws `conflict`. */
-export async function abortMove({ source, target, record, isForced, signal }: MoveAbort): Promise<string | null> {
+export type TargetFate = 'emptied' | 'closed' | 'untouched'
+
+/** Without `isForced`, it throws unless the target shows that it has not cut over. */
+export async function abortMove(abort: MoveAbort): Promise<TargetFate> {
+  const { source, record, isForced, signal } = abort
   const { instance, mark } = await readDocument(source, 'report', signal)
-  const facts = record?.facts
-  if (facts !== undefined && facts.instances.source !== instance)
+  if (record !== null && record.facts.instances.source !== instance)
     throw new ClientError('conflict', 'the move in --state has another source', { hint: 'check --source and --state' })
-  const mayBeOpen = facts?.stage === 'opening' || facts?.stage === 'done'
-  const isUnknown = mark?.phase === 'retired' && mark.id !== facts?.id
-  if ((mayBeOpen || isUnknown) && !isForced) {
-    const text = mayBeOpen ? 'the move has cut over' : '--state does not have this move, which may have cut over'
-    throw new ClientError('conflict', `${text}, so the target may have changes that the source lacks`, {
-      hint: 'to go back without those changes, stop the target and add --force',
+  const found = await findTarget(abort).catch((error) => (isForced ? null : Promise.reject(error)))
+  const targetMark = found?.report.mark ?? null
+  const id = mark?.id ?? record?.facts.id ?? targetMark?.id
+  const isClosed = targetMark !== null && targetMark.id === id
+  // The step that opens the target may still be under way.
+  const mayBeOpen = !isClosed || record?.facts.stage === 'opening'
+  if (mark?.phase === 'retired' && mayBeOpen && !isForced) {
+    throw new ClientError('conflict', 'the move has cut over, so the target may have changes that the source lacks', {
+      hint: 'to go back without those changes, add --force',
     })
   }
-  // First, so that no later run installs metadata for a source that has changed.
+  let fate: TargetFate = isClosed ? 'closed' : 'untouched'
+  if (found !== null && id !== undefined) {
+    const step = { id, peer: source.name }
+    if (isClosed && targetMark.phase === 'filling') {
+      await takeStep(found.client, { kind: 'lay-out', ...step, layout: [] }, signal)
+      fate = 'emptied'
+    } else if (mark?.phase === 'retired' && record !== null && targetMark === null) {
+      for (const kind of ['pause', 'retire'] as const) await takeStep(found.client, { kind, ...step }, signal)
+      fate = 'closed'
+    }
+  }
+  // Before the source changes, so that no later run installs its metadata.
   record?.remove()
   if (mark?.phase === 'paused' || mark?.phase === 'retired')
-    await takeStep(source, { kind: 'release', id: mark.id, peer: '' }, signal)
-  if (mayBeOpen) return 'it keeps all that it has'
-  return await emptyTarget(target, facts?.id, signal).catch((error: Error) => error.message)
+    await takeStep(source, { kind: 'release', ...mark }, signal)
+  if (fate === 'emptied') await takeStep(found!.client, { kind: 'release', ...targetMark! }, signal)
+  return fate
 }
 
-async function emptyTarget(target: HttpClient, ownId: string | undefined, signal: AbortSignal) {
-  await target.ping()
-  const { mark, counts } = await readDocument(target, 'report', signal)
-  if (mark === null) return counts.database === 0 ? null : 'it keeps all that it has'
-  if (mark.phase !== 'filling') return "it has the source's logins, and takes no changes"
-  if (ownId !== undefined && mark.id !== ownId) return 'it takes part in another move'
-  await takeStep(target, { kind: 'lay-out', ...mark, layout: [] }, signal)
-  await takeStep(target, { kind: 'release', ...mark }, signal)
-  return null
+async function findTarget({
+  target,
+  heir,
+  record,
+  signal,
+}: MoveAbort): Promise<{ client: HttpClient; report: ServerReport }> {
+  await target.ping().catch((cause) => {
+    const hint = 'check --to; if the target is down for good, add --force'
+    throw new ClientError('unreachable', cause.message, { hint, cause })
+  })
+  const found = await withEitherLogin([target, heir], async (client) => ({
+    client,
+    report: await readDocument(client, 'report', signal),
+  }))
+  if (record === null || record.facts.instances.target === found.report.instance) return found
+  const hint = 'check --to; if the target is gone for good, add --force'
+  throw new ClientError('conflict', 'the move in --state has another target', { hint })
 }

@@ -18,7 +18,7 @@ import { listWork, type TableWork } from './list-work.js'
 import type { MoveRecord } from './move-record.js'
 import { readDocument, takeStep } from './move-server.js'
 import { proveTable, TypeConflict } from './prove-table.js'
-import { type TablePlace, Unproved } from './unproved.js'
+import { Unproved } from './unproved.js'
 
 export interface MoveContext {
   /** Each stays with one node. */
@@ -34,12 +34,13 @@ const ROUND_MS_MAX = 300_000
 const SAVE_MS = 2000
 /** The work of small tables is mostly waiting. */
 const TABLE_COUNT_MAX = 6
-/** A type does not change this often while its shard group is copied. */
-const CONFLICT_COUNT_MAX = 3
+/** Clients do not change a table's types, or drop its policy, in so many rounds in a row. */
+const FAILURE_COUNT_MAX = 3
 
 export class CatchUp {
   readonly #context: MoveContext
-  readonly #conflictCounts = new Map<string, number>()
+  /** By table. */
+  readonly #failureCounts = new Map<string, number>()
   #hasReadFeed = false
 
   constructor(context: MoveContext) {
@@ -141,9 +142,17 @@ export class CatchUp {
         return !isOver
       }
       if (isOver || signal.aborted) return
-      await proveTable({ table, ranges, source, target, onProved, warn: (text) => progress.warn(text), signal }).catch(
-        (error) => (error instanceof TypeConflict ? this.#forgetGroup(policy, table, error) : Promise.reject(error)),
-      )
+      const key = printJson([table.database, table.retentionPolicy, table.measurement])
+      try {
+        await proveTable({ table, ranges, source, target, onProved, warn: (text) => progress.warn(text), signal })
+        this.#failureCounts.delete(key)
+      } catch (error) {
+        // The source may have changed since the round began, so the next one tries again.
+        const count = (this.#failureCounts.get(key) ?? 0) + 1
+        if (signal.aborted || count > FAILURE_COUNT_MAX) throw error
+        this.#failureCounts.set(key, count)
+        if (error instanceof TypeConflict) this.#forgetGroup(policy, error.timeNs)
+      }
     }
     // All tables end before a failure is thrown, so that none writes later.
     await pLimit(TABLE_COUNT_MAX).map(work, (each) => proveOne(each).catch((error) => failure.abort(error)))
@@ -151,12 +160,9 @@ export class CatchUp {
   }
 
   /** The next round drops the shard group on the target, with its types, and copies it as a new one. */
-  #forgetGroup(policy: PolicyLayout, { measurement }: TablePlace, conflict: TypeConflict): void {
+  #forgetGroup(policy: PolicyLayout, timeNs: bigint): void {
     const { facts } = this.#context.record
-    const key = groupKey(policy, policy.groups.find(({ endNs }) => conflict.timeNs < endNs)!)
-    const count = (this.#conflictCounts.get(key + measurement) ?? 0) + 1
-    if (count > CONFLICT_COUNT_MAX) throw new ClientError('rejected', conflict.message, { cause: conflict })
-    this.#conflictCounts.set(key + measurement, count)
+    const key = groupKey(policy, policy.groups.find(({ endNs }) => timeNs < endNs)!)
     facts.groups = facts.groups.difference(new Set([key]))
   }
 }

@@ -15,11 +15,16 @@ export function checkMove({ source, target }: Reports, facts: MoveFacts | null):
     if (mark !== null && mark.id !== facts?.id) {
       refuse(
         `the ${side} takes part in another move, with ${mark.peer}`,
-        'go on with the --state of that move, or give it up with --abort',
+        'go on with the --state of that move; if that is lost, give the move up with --abort, and begin again',
       )
     }
   }
   if (facts !== null && facts.stage !== 'copying') return
+  if (source.hasClickHouse && !target.hasClickHouse)
+    refuse(
+      'the source is on ClickHouse, and the target is not',
+      'swap --source and --to; hyperbyte backfill run copies this way',
+    )
   if (source.hasClickHouse) refuse('a source on ClickHouse has no change feed', 'copy it with hyperbyte backfill run')
   if (target.mark === null && target.counts.database > 0)
     refuse('the target has databases', 'start it with an empty data directory and a new clickhouse.database')

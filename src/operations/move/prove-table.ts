@@ -29,11 +29,11 @@ export interface TableProof {
 }
 
 /** A field has another type in this shard group of the target than it has on the source by now. */
-export class TypeConflict extends Error {
+export class TypeConflict extends ClientError {
   readonly timeNs: bigint
 
   constructor(timeNs: bigint, cause: Error) {
-    super(cause.message, { cause })
+    super('rejected', cause.message, { cause })
     this.timeNs = timeNs
   }
 }

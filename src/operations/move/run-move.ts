@@ -11,7 +11,7 @@ import { formatSeconds } from '../../client/text/format-number.js'
 import { isRefused, retryConflict } from '../retry.js'
 import { CatchUp, type MoveContext } from './catch-up.js'
 import type { Reports } from './check-move.js'
-import { readDocument, takeStep } from './move-server.js'
+import { readDocument, takeStep, withEitherLogin } from './move-server.js'
 
 export interface MoveRun extends MoveContext {
   /** As they were at the start of this run. */
@@ -126,14 +126,4 @@ async function install(run: MoveRun): Promise<void> {
 
 function release(run: MoveRun, server: 'source' | 'heir'): Promise<void> {
   return takeStep(run[server], { kind: 'release', id: run.record.facts.id, peer: '' }, NEVER)
-}
-
-/** A lost response leaves open which logins the target has. */
-export async function withEitherLogin<T>(
-  [own, inherited]: readonly [HttpClient, HttpClient],
-  ask: (client: HttpClient) => Promise<T>,
-): Promise<T> {
-  return await ask(own).catch((error) =>
-    error instanceof ClientError && error.kind === 'denied' ? ask(inherited) : Promise.reject(error),
-  )
 }

@@ -69,7 +69,8 @@ test.each([
     )
   const database = catalog.database('db')!
   const stored = { source: typesIn('autogen'), target: typesIn('years') }
-  const { statements } = continueView(database, database.views![0].definition, stored) as { statements: string[] }
+  const { queries } = continueView(database, database.views![0].definition, stored) as { queries: { text: string }[] }
+  const statements = queries.map(({ text }) => text)
   const results = await db.ask('SELECT * FROM years./.*/')
   await db.ask(`DROP MATERIALIZED VIEW av ON db; DELETE FROM years./.*/ WHERE time > ${day(50)} AND time < ${day(0)}`)
   expect(await db.ask('SELECT * FROM years./.*/')).toEqual([])

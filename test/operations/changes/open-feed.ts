@@ -70,7 +70,10 @@ export async function valuesOf(engine: Engine): Promise<unknown[]> {
   const values: unknown[] = []
   const policies = engine.catalog.database('db')?.retentionPolicies.map(({ name }) => name) ?? []
   for (const policy of policies.sort()) {
-    for await (const event of engine.query(queryRequestOf(`SELECT * FROM "${policy}"./.*/ GROUP BY *`, 'db'))) {
+    for await (const event of engine.query({
+      ...queryRequestOf(`SELECT * FROM "${policy}"./.*/ GROUP BY *`, 'db'),
+      isStoredOnly: true,
+    })) {
       if (event.kind !== 'frame') {
         if (event.error !== null) throw new Error(event.error)
         continue

@@ -92,6 +92,7 @@ test('each server refuses clients until its turn, and the runs of continuous que
   await from.engine.continuousQueries.runDue(TEST_NOW_NS, signal)
   await move(null)
   await expect(to.write('cpu v=2 1')).rejects.toThrow('is moving here')
+  await expect(to.ask('SELECT count(v) FROM cpu')).rejects.toThrow('lacks points until the cut-over')
   await expect(to.ask('CREATE DATABASE mine')).rejects.toThrow('is moving here')
   await move(60_000)
   await expect(from.write('cpu v=2 1')).rejects.toThrow('has moved to')
@@ -102,6 +103,17 @@ test('each server refuses clients until its turn, and the runs of continuous que
   for (const days of [1n, 2n]) await to.engine.continuousQueries.runDue(TEST_NOW_NS + days * DAY_NS, signal)
   expect(await to.ask('SELECT count(max) FROM top')).toEqual([expect.stringContaining('count=1')])
   expect(to.engine.continuousQueries.list()[0].run!.lastRunNs).toBeGreaterThan(TEST_NOW_NS + DAY_NS)
+})
+
+test('a continuous query computes all buckets of a view that end after the move', async () => {
+  const { from, to, move } = await openMove()
+  await from.write(`cpu v=1 ${TEST_NOW_NS - 2n * DAY_NS}\ncpu v=2 ${TEST_NOW_NS}`)
+  await from.ask('CREATE CONTINUOUS QUERY peaks ON db BEGIN SELECT max(v) INTO top FROM cpu GROUP BY time(1d) END')
+  await from.ask('CREATE MATERIALIZED VIEW peaks ON db AS SELECT max(v) FROM cpu GROUP BY time(1d)')
+  await move(60_000)
+  await to.write(`cpu v=3 ${TEST_NOW_NS + DAY_NS}`)
+  await to.engine.continuousQueries.runDue(TEST_NOW_NS + 5n * DAY_NS, signal)
+  expect((await to.ask('SELECT max FROM peaks')).map((row) => /max=(\d)/.exec(row)![1])).toEqual(['1', '2', '3'])
 })
 
 test('a failure in the pause lets the source go on', async () => {

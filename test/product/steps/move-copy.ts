@@ -46,11 +46,15 @@ export class MoveCopy {
       await runMove({ source, target, heir: target, record, reports, pauseMsMax, progress: NO_PROGRESS, signal })
       for (const name of DATABASES) {
         const { tables, rollupRows } = run.model[name]
-        await checkAll(site.urls[0], name, storedPoints({ tables: [...tables, ...rollupRows] }))
+        await checkAll(
+          site.urls[0],
+          name,
+          storedPoints({ tables: [...tables, ...rollupRows] }).map((check) => ({ ...check, isStoredOnly: true })),
+        )
       }
       if (!isCutOver) return true
       await checkTotals(site.urls[0], run.model.db)
-      await abortMove({ source, target, record, isForced: true, signal })
+      await abortMove({ source, target, heir: target, record, isForced: true, signal })
       await this.giveUp()
       return true
     } finally {

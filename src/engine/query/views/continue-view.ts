@@ -10,7 +10,7 @@ import { longestNs } from '../../influxql/months.js'
 import { printStatement } from '../../influxql/print-statement.js'
 import { rewriteExpr } from '../../influxql/walk-expr.js'
 import type { ViewDefinition } from '../../metadata/materialized-view.js'
-import type { Database, RetentionPolicy } from '../../metadata/meta-state.js'
+import type { ContinuousQuery, Database, RetentionPolicy } from '../../metadata/meta-state.js'
 import { isCalendar } from '../operators/window.js'
 import { storedColumns } from '../plan/column-kinds.js'
 import { checkViewPolicies } from './check-view.js'
@@ -22,28 +22,28 @@ type FieldTypes = ReadonlyMap<string, ReadonlySet<FieldType>>
 /** The types of the fields in the two policies of a view, by measurement, as SHOW FIELD KEYS lists them. */
 export type StoredTypes = Record<'source' | 'target', ReadonlyMap<string, FieldTypes>>
 
-export type Continuation = { readonly statements: readonly string[] } | { readonly reason: string }
+export type Continuation = { readonly queries: readonly ContinuousQuery[] } | { readonly reason: string }
 
 const NO_FIELDS: FieldTypes = new Map()
 
-/** One statement for each measurement that the view reads. It is not for a rollup. */
+/** One query for each measurement that the view reads. It is not for a rollup. */
 export function continueView(database: Database, definition: ViewDefinition, stored: StoredTypes): Continuation {
   const view = viewQueryOf(definition)
   const reason = checkViewPolicies(view, database)
   if (reason !== null) return { reason }
   const named = view.sources.flatMap(({ name, regex }) => (regex === null ? name : []))
   const measurements = new Set([...named, ...[...stored.source.keys()].filter(view.reads)])
-  const statements = [...measurements].flatMap((measurement) => printQuery(database, view, measurement, stored) ?? [])
-  if (statements.length > 0) return { statements }
+  const queries = [...measurements].flatMap((measurement) => printQuery(database, view, measurement, stored) ?? [])
+  if (queries.length > 0) return { queries }
   return { reason: `${view.sourcePolicy} has no fields that it reads` }
 }
 
 function printQuery(
-  { name: database, retentionPolicies }: Database,
+  { name: database, retentionPolicies, continuousQueries = [] }: Database,
   view: ViewQuery,
   measurement: string,
   stored: StoredTypes,
-): string | null {
+): ContinuousQuery | null {
   const source = stored.source.get(measurement) ?? NO_FIELDS
   const target = stored.target.get(view.targetOf(measurement)) ?? NO_FIELDS
   const fields = finish(
@@ -55,9 +55,11 @@ function printQuery(
     ({ expr, alias }): SelectField => ({ alias, expr: target.get(alias)?.has('float') ? asFloat(expr, source) : expr }),
   )
   if (fields.length === 0) return null
-  return printStatement({
+  let name = view.keepsNames ? `${view.name}:${measurement}` : view.name
+  while (continuousQueries.some((query) => query.name === name)) name += '_view'
+  const text = printStatement({
     kind: 'create-continuous-query',
-    name: view.keepsNames ? `${view.name}_${measurement}` : view.name,
+    name,
     database,
     source: {
       ...view.statement,
@@ -69,6 +71,7 @@ function printQuery(
     resampleEvery: 0n,
     resampleFor: resampledSpan(view, retentionPolicies.find(({ name }) => name === view.sourcePolicy)!),
   })
+  return { name, text }
 }
 
 /** Each run also computes the bucket before its own, for late points. It must not do so from a part of that bucket's points. */
