@@ -215,6 +215,32 @@ test('the API of 2.x shows the tag without a permission, keeps it in a change, a
   expect(created.status).toBe(400)
 })
 
+test('on version 2, the token reaches a bucket by its name and by a mapping, and keeps to its series', async () => {
+  const own = await openTestEngine()
+  await own.ask('DROP DATABASE db')
+  const { server, send } = await openServerFor(own.engine, { isAuthEnabled: true })
+  onTestFinished(() => server.close().then(() => own.remove()))
+  const post = async (token: string, target: string, body: string) => {
+    const { status, text } = await send('POST', target, { headers: { authorization: `Token ${token}` }, body })
+    return `${status} ${text}`
+  }
+  const setup = { username: 'u', password: 'password', org: 'o', bucket: 'solar', token: 'r'.repeat(40) }
+  const { bucket } = JSON.parse((await send('POST', '/api/v2/setup', { body: JSON.stringify(setup) })).text)
+  const mapping = { org: 'o', bucketID: bucket.id, database: 'mapped', retention_policy: 'p', default: true }
+  expect(await post(setup.token, '/api/v2/dbrps', JSON.stringify(mapping))).toMatch(/^201/)
+  await own.write('m,site=b v=9 1', 'solar')
+  const order = { names: ['site'], scopes: ['read:solar', 'append:solar'], tag: SITE_A }
+  const token = (await tokenAdminOf(own.engine).create(order)).tokens[0].value!
+
+  expect(await post(token, '/api/v2/write?org=o&bucket=solar', 'm,site=a v=1 1\nm,site=b v=0 1')).toMatch(
+    /^422 .*tag not allowed/,
+  )
+  expect(await post(token, '/write?db=mapped', 'm,site=b v=0 1')).toMatch(/^422 .*tag not allowed/)
+  expect(await post(token, '/query?db=mapped&epoch=ns&q=SELECT+*+FROM+m', '')).toContain('"values":[[1,"a",1]]}')
+  const query = 'from(bucket: "solar") |> range(start: 0) |> group() |> sum() |> keep(columns: ["_value"])'
+  expect(await post(token, '/api/v2/query?org=o', JSON.stringify({ query }))).toContain(',_result,0,1\r\n')
+})
+
 test('a backfill carries the tag, also to a database of another name', async () => {
   const target = await openTestEngine()
   onTestFinished(() => target.remove())

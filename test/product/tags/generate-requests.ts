@@ -24,6 +24,19 @@ export function generateRead(random: Random): Request {
   return kind === 18 ? remoteRead(random) : list(random)
 }
 
+/** Whether the response shows which fields a measurement has in one policy. */
+export function showsFields({ target, body }: Request): boolean {
+  const text = String(body).startsWith('q=') ? decodeURIComponent(String(body)) : ''
+  return (
+    /^\/api\/v1\/(measurements|columns)/.test(target) || /FIELD KEY|MEASUREMENTS ON/.test(text) || hasWideWildcard(text)
+  )
+}
+
+/** A wildcard over several measurements has the columns of each one that has fields in the range. */
+function hasWideWildcard(text: string): boolean {
+  return /FROM (\/|power,)/.test(text) && /(?<!\.)\*|(SELECT |BY |,)\/\.\//.test(text)
+}
+
 export function influxql(text: string, more = ''): Request {
   return { target: `/query?db=db&epoch=s${more}`, body: `q=${encodeURIComponent(text)}`, headers: FORM }
 }
@@ -88,15 +101,10 @@ const CALLS =
   `count(v) sum(v) mean(v) min(n) max(v) first(v) last(v) last(s) spread(n) median(v) count(*) last(*) sum(value)
   count(distinct(n)) mode(n) percentile(v,90) top(v,3) top(v,site,2) max(v),unit sum(v),max(n) distinct(s)`.split(/\s+/)
 
-/**
- * All sites share the fields of a measurement, by shard group. So a wildcard over several measurements may have the columns of one in
- * which the token has a series, but no point in the range. Without a range, both twins have the same fields.
- */
+/** All sites share the fields of a shard group, and the twins seldom have the same groups. */
 function select(random: Random): string {
   const text = anySelect(random)
-  const dependsOnSharedFields =
-    /FROM (\/|power,)/.test(text) && /(?<!\.)\*|(SELECT |BY |,)\/\.\//.test(text) && text.includes('time >=')
-  return dependsOnSharedFields ? select(random) : text
+  return hasWideWildcard(text) && text.includes('time >=') ? select(random) : text
 }
 
 function anySelect(random: Random): string {

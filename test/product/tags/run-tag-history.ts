@@ -9,7 +9,7 @@ import { ROWS } from '../../daemon/access-rows.js'
 import type { Answer } from '../../daemon/http/open-test-server.js'
 import { day } from '../../engine/views/open-view.js'
 import { Random } from '../../support/random.js'
-import { flux, generateRead, influxql, type Request } from './generate-requests.js'
+import { flux, generateRead, influxql, type Request, showsFields } from './generate-requests.js'
 import { foreignPoint, ownPoint, type Point, printLines, WRITE_WAYS } from './generate-writes.js'
 import { REFUSED_STATEMENTS } from './refused-statements.js'
 import { IS_FOREIGN, MARK, SERIES_COUNTS } from './tag-names.js'
@@ -141,7 +141,26 @@ export class TagHistory {
   }
 
   async #read(): Promise<void> {
-    for (let i = 0; i < READS_PER_ROUND; i++) await this.#askBesideAdmin(generateRead(this.#random))
+    const haveSameFields = this.#haveSameFields()
+    for (let count = 0; count < READS_PER_ROUND;) {
+      const request = generateRead(this.#random)
+      if (!haveSameFields && showsFields(request)) continue
+      await this.#askBesideAdmin(request)
+      count++
+    }
+  }
+
+  /** All sites share the fields of a measurement. So the twins differ while it has only foreign points in some policy, such as a rollup's. */
+  #haveSameFields(): boolean {
+    const [whole, own] = [this.#twins.whole, this.#twins.own].map(({ first }) => first.engine.catalog)
+    const shared = own.seriesIndex('db').measurements()
+    return whole
+      .database('db')!
+      .retentionPolicies.every(({ name }) =>
+        shared.every(
+          (each) => whole.measurementsOf('db', name).includes(each) === own.measurementsOf('db', name).includes(each),
+        ),
+      )
   }
 
   /** An admin sends the same request before and after, so that each client meets the plans and buckets that the other has left. */
@@ -252,7 +271,10 @@ export class TagHistory {
   }
 
   async #askBoth(text: string): Promise<void> {
-    await this.#each((twin) => twin.first.ask(text))
+    await this.#each(async (twin) => {
+      const answer = await twin.write('admin', influxql(text))
+      expect(answer.text, `history ${this.#seed}: ${text}`).not.toContain('"error"')
+    })
   }
 
   async #each(step: (twin: Twin) => Promise<unknown>): Promise<void> {
