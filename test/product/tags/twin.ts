@@ -85,7 +85,12 @@ export class Twin {
 
   /** Runs the statement between the planning and the first read of storage, or else at the end. */
   async readBeside(statement: string, request: Request): Promise<Answer> {
-    this.#beforeRead = () => this.first.ask(statement)
+    // A merged file has no tombstones, which would keep storage from its shortcuts.
+    this.#beforeRead = () =>
+      this.first
+        .ask(statement)
+        .then(() => this.flush())
+        .then(() => this.merge())
     const answer = await this.read('site', request)
     await this.#beforeRead?.()
     this.#beforeRead = null
