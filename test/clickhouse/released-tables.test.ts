@@ -4,6 +4,7 @@
  *
  * `clickhouse-COMMIT.tar.gz` has two shards, written by that release: `m,host=h0` to `h29`, with `v=1` in two weeks.
  * For `clickhouse-grown.tar.gz`, 448b7a16 then added a third shard, and wrote a third week.
+ * test/operations/released-move.thorough.test.ts describes `moved.tar.gz`.
  */
 
 import { execFileSync } from 'node:child_process'
@@ -98,3 +99,27 @@ needs('a spare shard').test('shards that a release has grown keep the place of e
   expect(await ask('SELECT count(v), sum(v) FROM m')).toEqual(['m | time=0 count=90 sum=180'])
   expect(await database.countByShard()).toEqual(counts)
 })
+
+test.each([
+  ['data', 'refuse'],
+  ['empty', 'adopt'],
+] as const)(
+  'the target of a released move has its closed rollup, with the directory %s',
+  async (directory, ifOwned) => {
+    const [database, folder] = [TestDatabase.shared('one'), mkdtempSync(path.join(tmpdir(), 'hyperbyte-released-'))]
+    onTestFinished(() => database.drop().then(() => rmSync(folder, { recursive: true })))
+    await loadFixture(database, folder, 'moved')
+    const nowNs = () => 1_800_000_000_000_000_000n
+    const { ask, write, engine } = await openAt(path.join(folder, directory), {
+      ...database.engineOptions({ ifOwned }),
+      nowNs,
+    })
+    onTestFinished(() => engine.close())
+    expect(await ask('SELECT sum(w) FROM power GROUP BY site', 'solar')).toEqual([
+      'power site=a | time=0 sum=7',
+      'power site=b | time=0 sum=50',
+    ])
+    await expect(write('power,site=a w=1 1700000001000000000', 'solar')).rejects.toThrow('closed')
+    expect(engine.catalog.meta.tokens).toMatchObject([{ tag: { key: 'site', values: ['a'] } }])
+  },
+)

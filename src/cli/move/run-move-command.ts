@@ -3,7 +3,6 @@
 import { ClientError } from '../../client/client-error.js'
 import type { HttpClient } from '../../client/http-client.js'
 import { countedWithCommas } from '../../client/text/format-counted.js'
-import { formatSeconds } from '../../client/text/format-number.js'
 import { StateDirectory } from '../../operations/backfill/state-directory.js'
 import { abortMove, type TargetFate } from '../../operations/move/abort-move.js'
 import { checkMove, type Reports } from '../../operations/move/check-move.js'
@@ -84,7 +83,7 @@ async function move(clients: Clients, flags: MoveFlagValues, { reporter, signal 
     const lines = [`The target is up to date: ${proof}. The source still serves.`, `To finish, run: ${next}`]
     return summarise('copied', lines, { proved_points: provedCount })
   }
-  const pause = pauseMs === null ? '' : ` Writers were refused for ${formatSeconds(pauseMs / 1000)}.`
+  const pause = pauseMs === null ? '' : ` Writers were refused for ${(pauseMs / 1000).toFixed(1)} s.`
   const lines = [`Moved: ${proof}, and so did the metadata.${pause}`, ...describeRest(target.name)]
   const details = {
     proved_points: provedCount,
