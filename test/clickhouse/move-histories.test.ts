@@ -81,7 +81,7 @@ class Clients {
       statement(`DELETE FROM ${measurement} WHERE host = 'h${random.below(3)}' AND ${before}`),
       statement(`DROP SERIES FROM ${measurement} WHERE host = 'h${random.below(3)}'`),
       statement(`DROP MEASUREMENT ${measurement}`),
-      statement(`DROP SHARD ${1 + random.below(12)}`),
+      () => this.#dropShard(random.fraction()),
       statement(`REPAIR ${policy}.${measurement} SET v = v * 2 WHERE ${before}`),
       statement(`REPAIR other.${measurement} CAST n AS float`),
       statement(`ALTER RETENTION POLICY ${policy} ON db DURATION ${random.pick(['12d', 'INF'])}`),
@@ -111,6 +111,12 @@ class Clients {
     })
     const url = `${this.#url}/write?db=db&rp=${random.pick(['raw', 'other'])}&precision=s`
     await (await call(url, ADMIN, { method: 'POST', body: lines.join('\n') })).text()
+  }
+
+  /** Never one of `live`. */
+  async #dropShard(choice: number): Promise<void> {
+    const ids = JSON.stringify(await this.#run('SHOW SHARD GROUPS')).match(/\d+(?=,"db")/g) ?? []
+    if (ids.length > 0) await this.#run(`DROP SHARD ${ids[Math.floor(choice * ids.length)]}`)
   }
 
   async #createUser(): Promise<void> {
