@@ -241,12 +241,13 @@ test('an admin creates a token with a tag, and its login sees only its series', 
   await see(page, '1 series')
   await see(page, 'SELECT')
   expect(await page.textContent('body')).not.toMatch(/secret|(?<!Influx)SQL|Correct|at most/)
-  await runText(page, 'SHOW SERIES')
-  await see(page, 'heat,room=attic')
-  expect(await page.textContent('body')).not.toContain('secret')
   await click(page, 'Connect', 'link')
   await see(page, 'Only an admin can create a token')
   expect(problems).toEqual([])
+  await page.goBack()
+  await runText(page, 'SHOW SERIES')
+  await see(page, 'heat,room=attic')
+  expect(await page.textContent('body')).not.toContain('secret')
 })
 
 test('names and values stay text, in the page and in its CSV', async () => {

@@ -135,6 +135,8 @@ function anySelect(random: Random): string {
 function show(random: Random): string {
   const from = random.chance(0.5) ? '' : ` FROM ${source(random)}`
   const timed = where(random, ...(random.chance(0.4) ? [timeCondition(random)] : []))
+  // This condition is an error here, but only if the range has a shard group. All sites share those.
+  if (timed.includes('time >=') && timed.includes('site = unit')) return show(random)
   const key = ` WITH KEY ${random.pick(['= site', '= unit', '=~ /./', '!= unit', `IN (${MARK}key, zone)`])}`
   const page = random.pick(['', '', ' LIMIT 2 OFFSET 1'])
   const counted = `CARDINALITY${from}${where(random)}${random.pick(['', ' GROUP BY *'])}`
