@@ -32,8 +32,9 @@ export interface MoveContext {
 /** A long copy reads the feed this often, so that its position does not expire. */
 const ROUND_MS_MAX = 300_000
 const SAVE_MS = 2000
-/** The work of small tables is mostly waiting. */
-const TABLE_COUNT_MAX = 6
+/** A small table mostly waits for the target's `clickhouse.insert-interval`, in which the points of many tables join one insert. */
+const TABLE_COUNT_MAX = 64
+const QUERY_COUNT_MAX = 4
 /** Clients do not change a table's types, or drop its policy, in so many rounds in a row. */
 const FAILURE_COUNT_MAX = 3
 
@@ -123,6 +124,7 @@ export class CatchUp {
     const { source, target, record, progress } = this.#context
     const failure = new AbortController()
     const signal = AbortSignal.any([outer, failure.signal])
+    const readers = pLimit(QUERY_COUNT_MAX)
     const startMs = performance.now()
     const total = work.reduce((sum, { ranges }) => sum + ranges.length, 0)
     let [done, savedMs, isOver] = [0, startMs, false]
@@ -144,7 +146,16 @@ export class CatchUp {
       if (isOver || signal.aborted) return
       const key = printJson([table.database, table.retentionPolicy, table.measurement])
       try {
-        await proveTable({ table, ranges, source, target, onProved, warn: (text) => progress.warn(text), signal })
+        await proveTable({
+          table,
+          ranges,
+          source,
+          target,
+          readers,
+          onProved,
+          warn: (text) => progress.warn(text),
+          signal,
+        })
         this.#failureCounts.delete(key)
       } catch (error) {
         // The source may have changed since the round began, so the next one tries again.

@@ -4,9 +4,10 @@
  * deleted there and copied once more. The source may change meanwhile: the feed then makes those times unproved again.
  */
 
+import type { LimitFunction } from 'p-limit'
 import { ClientError } from '../../client/client-error.js'
 import type { Target } from '../../client/target.js'
-import { formatTime, type PointColumns, type TimeRange } from '../../engine/client.js'
+import { formatTime, HOUR_NS, type PointColumns, type TimeRange } from '../../engine/client.js'
 import { applyRemoval } from '../changes/apply-removal.js'
 import { ColumnWriter, type RefusalHandler } from '../column-writer.js'
 import { retryBusy } from '../retry.js'
@@ -22,6 +23,8 @@ export interface TableProof {
   readonly ranges: readonly TimeRange[]
   readonly source: Target
   readonly target: Target
+  /** Limits the queries of all tables. A table that waits for its last insert holds no place. */
+  readonly readers: LimitFunction
   /** Returns whether to go on with the next slice. */
   readonly onProved: (slice: TimeRange, rowCount: number) => boolean
   readonly warn: (text: string) => void
@@ -38,6 +41,9 @@ export class TypeConflict extends ClientError {
   }
 }
 
+/** A slice of up to this length has usually just been written, so it is copied without a first comparison. */
+const SHORT_NS = HOUR_NS
+
 type Rows = AsyncIterable<PointColumns>
 
 /** Throws `TypeConflict`, and `rejected` when the target refuses other points or does not return them. */
@@ -52,28 +58,30 @@ export async function proveTable(proof: TableProof): Promise<void> {
 async function proveSlice(proof: TableProof, slice: Slice, rows: Rows): Promise<number> {
   const { source, target, table, signal } = proof
   const copy = (some: Rows) => copyRows(proof, slice, some)
-  const held = await readSlice(proof, target, slice, digestRows)
-  const isEmpty = countRows(held) === 0
-  let digest = await (isEmpty ? copy(rows) : digestRows(rows))
-  if (isEqual(digest, held)) return countRows(digest)
-  if (!isEmpty) digest = await readSlice(proof, source, slice, copy)
-  if (isEqual(digest, await readSlice(proof, target, slice, digestRows))) return countRows(digest)
+  const read = (some: Rows) => digestRows(proof, some)
+  const held = slice.endNs - slice.startNs <= SHORT_NS ? null : await readSlice(proof, target, slice, read)
+  const mayBeEqual = held !== null && countRows(held) > 0
+  let digest = await (mayBeEqual ? read(rows) : copy(rows))
+  if (held !== null && isEqual(digest, held)) return countRows(digest)
+  if (mayBeEqual) digest = await readSlice(proof, source, slice, copy)
+  if (isEqual(digest, await readSlice(proof, target, slice, read))) return countRows(digest)
   const { database, retentionPolicy, measurement } = table
   const removed = { database, retentionPolicy, measurement, range: slice, series: [], condition: null, isDrop: false }
   await retryBusy(() => applyRemoval(target, { kind: 'removal', ...removed }), signal)
   digest = await readSlice(proof, source, slice, copy)
-  const [difference] = compareDigests(digest.fields(), (await readSlice(proof, target, slice, digestRows)).fields())
+  const [difference] = compareDigests(digest.fields(), (await readSlice(proof, target, slice, read)).fields())
   if (difference === undefined) return countRows(digest)
-  const { field, what, source: written, target: read } = difference
+  const { field, what, source: written, target: found } = difference
   throw new ClientError(
     'rejected',
     `the target does not return the points of ${nameOf(table)} from ${formatTime(slice.startNs)} as they were written: ` +
-      `the field ${field} differs (${what}: ${written} and ${read})`,
+      `the field ${field} differs (${what}: ${written} and ${found})`,
     { hint: 'check the target with hyperbyte doctor, and run the command again' },
   )
 }
 
-async function copyRows({ table, target, signal }: TableProof, slice: TimeRange, rows: Rows): Promise<Digest> {
+async function copyRows(proof: TableProof, slice: TimeRange, rows: Rows): Promise<Digest> {
+  const { table, target, signal } = proof
   const refusals: RefusalHandler = {
     onRefused: async (_, error) => {
       if (error.message.includes('field type conflict')) throw new TypeConflict(slice.startNs, error)
@@ -86,19 +94,25 @@ async function copyRows({ table, target, signal }: TableProof, slice: TimeRange,
   }
   const writer = new ColumnWriter({ ...table, target, isCompressed: false, isCopy: true, refusals, signal })
   try {
-    return await digestRows(rows, (columns) => writer.add(columns))
+    return await digestRows(proof, rows, (columns) => writer.add(columns))
   } finally {
     await writer.drain()
   }
 }
 
-async function digestRows(rows: Rows, pass?: (columns: PointColumns) => Promise<void>): Promise<Digest> {
-  const digest = new Digest()
-  for await (const columns of rows) {
-    digest.add(columns)
-    await pass?.(columns)
-  }
-  return digest
+function digestRows(
+  { readers }: TableProof,
+  rows: Rows,
+  pass?: (columns: PointColumns) => Promise<void>,
+): Promise<Digest> {
+  return readers(async () => {
+    const digest = new Digest()
+    for await (const columns of rows) {
+      digest.add(columns)
+      await pass?.(columns)
+    }
+    return digest
+  })
 }
 
 /** Reads the slice in smaller parts if the server cannot answer it at once. */

@@ -99,7 +99,7 @@ async function retireSource(run: MoveRun, catchUp: CatchUp, pauseMsMax: number):
 
 function tooSlow(text: string): ClientError {
   return new ClientError('conflict', `the writers would wait longer than --max-pause: ${text}`, {
-    hint: 'check that all nodes are up, cut over when clients write less, or raise --max-pause',
+    hint: 'raise --max-pause, or cut over when clients write less; all nodes must be up',
   })
 }
 
