@@ -17,6 +17,7 @@ export const moveSection = {
 } satisfies Section<Move>
 
 function reasons({ phase, peer }: Move): Trouble[] {
+  if (phase === '') return []
   const way = phase === 'paused' || phase === 'retired' ? 'to' : 'here from'
   const text = `this server refuses changes, because of a move ${way} ${peer} (${phase})`
   const hint = 'if hyperbyte move has stopped before its end, run it again, or give it up with --abort'

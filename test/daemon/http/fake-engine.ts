@@ -71,7 +71,14 @@ export class FakeEngine implements Engine {
       database: (name) => meta.databases.get(name),
       measurementsOf: () => [],
       rollupsOf: () => [],
-      seriesIndex: () => ({ count: 3, measurements: () => ['m'] }) as Partial<SeriesIndex> as SeriesIndex,
+      fieldTypes: () => new Map(),
+      seriesIndex: () =>
+        ({
+          count: 3,
+          measurements: () => ['m'],
+          ordinalsOf: () => new Uint32Array(),
+          tagKeys: () => [],
+        }) as Partial<SeriesIndex> as SeriesIndex,
     }
     return catalog as Catalog
   }
@@ -101,7 +108,7 @@ export class FakeEngine implements Engine {
     return { writtenCount: 0, message: null }
   }
   readonly replica = {} as Replica
-  readonly pauses = { take: async () => {}, list: () => [], check: () => {} }
+  readonly pauses = { take: async () => {}, list: () => [], check: () => {}, serverPause: null }
   readonly backups = { add: async () => {}, list: () => [] }
   readonly retention = { held: () => [], acceptClock: async () => [] }
   currentDamages: readonly Damage[] = []
@@ -134,7 +141,6 @@ export class FakeEngine implements Engine {
       expiries: [],
     }),
     measurements: () => [],
-    columns: () => ({ fields: [], tags: [] }),
     statements: () => [],
     reports: new SelfReports(),
     // There is nothing to be merged, and nothing else to be seen.

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { EngineEvent } from '../../../src/engine/index.js'
+import { type EngineEvent, listColumns } from '../../../src/engine/index.js'
 import { openTestEngine, TEST_NOW_NS, type TestEngine } from '../open-test-engine.js'
 
 let test: TestEngine
@@ -66,11 +66,11 @@ describe('the database seen from inside', () => {
       ['cpu', 7],
       ['mem', 1],
     ])
-    const { fields, tags } = insight.columns('db', 'cpu')
+    const { fields, tags } = listColumns(test.engine.catalog, 'db', 'cpu')
     expect(fields).toEqual([{ name: 'v', types: ['float'] }])
     expect(tags[1]).toEqual({ name: 'region', valueCount: 1, values: [{ value: 'eu', seriesCount: 7 }] })
     expect(insight.measurements('gone', 'autogen')).toEqual([])
-    expect(insight.columns('gone', 'cpu')).toEqual({ fields: [], tags: [] })
+    expect(listColumns(test.engine.catalog, 'gone', 'cpu')).toEqual({ fields: [], tags: [] })
   })
 
   it('says what expires next', async () => {
