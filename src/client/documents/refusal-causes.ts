@@ -6,7 +6,8 @@
 export const REFUSAL_CAUSES = {
   login:
     "correct the client's credentials, or set the password: hyperbyte user password NAME; collectd's is in its auth-file",
-  privilege: 'grant the privilege: hyperbyte user grant NAME; or create a token with the scope',
+  privilege:
+    'grant the privilege: hyperbyte user grant NAME; or create a token with the scope; a token with a tag needs that tag in each point',
   database: 'correct the name in the client, or run hyperbyte db create NAME',
   policy: 'correct the name in the client, or run CREATE RETENTION POLICY',
   type: 'send the type that the field has, or change that type with REPAIR … CAST',

@@ -141,7 +141,8 @@ async function checkPassword(
     context.postgresCounts.authFailureCount++
     const reason =
       known === undefined ? 'unknown user' : known.scram === undefined ? 'no SCRAM verifier yet' : 'wrong password'
-    const hint = 'if the password came from InfluxDB or is older than the PostgreSQL listener, log in over HTTP once'
+    const hint =
+      'if the password came from InfluxDB or is older than the PostgreSQL listener, log in over HTTP once; a token is no password here'
     throw new FatalError(
       'invalidPassword',
       `password authentication failed for user "${name}"; ${hint}`,

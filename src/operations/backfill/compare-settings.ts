@@ -63,6 +63,6 @@ async function readSettings(server: Target) {
 }
 
 export function revokedToken(name: string): SettingDifference {
-  const advice = `the token ${name} was revoked on the source, but is valid on the target; run hyperbyte token revoke ${name} there`
+  const advice = `the token ${name} was revoked on the source, or has other rights there, but is unchanged on the target; run hyperbyte token revoke ${name} there`
   return { subject: `token ${name}`, source: 'revoked', target: 'valid', advice }
 }

@@ -5,9 +5,9 @@
 
 import { hash } from 'node:crypto'
 import type { HashedToken } from '../../client/documents/hash-documents.js'
-import type { TokenDocument } from '../../client/documents/token-documents.js'
+import { pairsOf, type TokenDocument } from '../../client/documents/token-documents.js'
 
-/** By name, a hash of each token's hash. It shows a new value under an old name, and no server accepts it. */
+/** By name, a hash of each token's hash and rights. It shows a new value or other rights under an old name, and no server accepts it. */
 export type SeenTokens = ReadonlyMap<string, string>
 
 interface Tokens {
@@ -18,9 +18,14 @@ interface Tokens {
 /** `seen` is for the next run. It keeps a revoked token until the target has lost it too. */
 export function findRevokedTokens(before: SeenTokens, { source, target }: Tokens) {
   const valid = source.filter(({ inactive }) => !inactive)
-  const now = new Map(valid.map(({ name, sha256 }) => [name, hash('sha256', sha256)]))
+  const now = new Map(valid.map((token) => [token.name, digestOf(token)]))
   const digests = new Set(now.values())
   const onTarget = new Set(target.filter((each) => !each.is_inactive && !each.is_expired).map(({ name }) => name))
   const revoked = [...before].filter(([name, digest]) => onTarget.has(name) && !digests.has(digest))
   return { names: revoked.map(([name]) => name), seen: new Map([...now, ...revoked]) }
+}
+
+/** An operator changes the rights of a token by revoking it, and creating it again with the same value. */
+function digestOf({ sha256, scopes, tag }: HashedToken): string {
+  return hash('sha256', JSON.stringify([sha256, scopes.toSorted(), pairsOf(tag).sort()]))
 }

@@ -166,7 +166,7 @@ async function chooseTables(
   for (const policy of chosen) pushAll(tables, await tablesIn(policy))
   const others = retentionPolicy === '' ? policies.filter((policy) => !isChosen(policy)) : []
   const leftOutPolicies: string[] = []
-  const seams = others.length === 0 ? null : await listSeams(source, database, chosen[0].name)
+  const seams = others.length === 0 ? null : await listSeams(source, database, chosen[0].name).catch(unlessDenied)
   for (const policy of others) {
     const own = await tablesIn(policy)
     const seam = seams?.get(policy.name)
@@ -177,6 +177,12 @@ async function chooseTables(
   const hint =
     leftOutPolicies.length === 0 ? undefined : `add --all-policies: ${leftOutPolicies.join(', ')} may have it`
   throw new ClientError('missing', `measurement not found: ${missing}`, { ...(hint !== undefined && { hint }) })
+}
+
+/** A token with a tag may not list views. Its rollups then count as policies that are left out. */
+function unlessDenied(error: unknown): null {
+  if (error instanceof ClientError && error.kind === 'denied') return null
+  throw error
 }
 
 /** Whether a rollup has buckets before its seam that overlap the window. */

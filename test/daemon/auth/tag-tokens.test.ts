@@ -20,6 +20,7 @@ import { openTestEngine, TEST_NOW_NS, type TestEngine } from '../../engine/open-
 import { pointsOfDays, RollupUnderTest } from '../../engine/rollups/open-rollup.js'
 import { TestMembers } from '../../engine/test-members.js'
 import { REFUSED_STATEMENTS } from '../../product/tags/refused-statements.js'
+import { runHere } from '../../support/run-here.js'
 import { ROWS } from '../access-rows.js'
 import { openServerFor, type TestServer } from '../http/open-test-server.js'
 
@@ -252,6 +253,15 @@ test('a backfill carries the tag, also to a database of another name', async () 
   expect(target.engine.catalog.meta.tokens).toMatchObject([
     { scopes: ['tag_read:copy', 'tag_append:copy'], tag: SITE_A, sha256: hashed[0].sha256 },
   ])
+})
+
+test('an export has the series of the token, also beside a rollup', async () => {
+  await db.ask('CREATE DATABASE rolled; CREATE ROLLUP ON rolled.autogen EVERY 1h DURATION INF')
+  await db.write('power,site=a watts=1 1\npower,site=b watts=2 1', 'rolled')
+  const environment = { HYPERBYTE_TOKEN: await create('exporter', { scopes: ['read:rolled'], tag: SITE_A }) }
+  const args = ['export', '--host', served.server.url, '-d', 'rolled', '--format', 'line', '--out', '-']
+  const { exit, stdout, stderr } = await runHere(args, { environment })
+  expect([exit, stdout.match(/^power.*/gm)], stderr).toEqual([0, ['power,site=a watts=1 1']])
 })
 
 test('the right to read ends with its database, and the tag stays', async () => {

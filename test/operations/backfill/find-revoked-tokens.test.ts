@@ -10,6 +10,8 @@ test.each([
   ['is deleted', [], [copy], ['panel']],
   ['is inactive', [{ ...token, inactive: true }], [copy], ['panel']],
   ['has a new value', [{ ...token, sha256: 'second' }], [copy], ['panel']],
+  ['has other scopes', [{ ...token, scopes: ['read:db'] }], [copy], ['panel']],
+  ['has got a tag', [{ ...token, tag: { key: 'site', values: ['a'] } }], [copy], ['panel']],
   ['is deleted on both sides', [], [], []],
   ['is inactive on the target', [], [{ ...copy, is_inactive: true }], []],
   ['has expired', [], [{ ...copy, is_expired: true }], []],
