@@ -6,7 +6,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { ROOT } from './prepare.mjs'
 
-const TOOLS = 'systemd,systemd-sysv,dbus,curl,man-db,bash-completion,zsh,fish'
+/** The container has no network, so it also needs the package's one dependency that a minimal Debian lacks. */
+const TOOLS = 'libatomic1,systemd,systemd-sysv,dbus,curl,man-db,bash-completion,zsh,fish'
 
 function run(command, ...args) {
   execFileSync(command, args, { cwd: ROOT, stdio: ['ignore', 'inherit', 'inherit'] })
