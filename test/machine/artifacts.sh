@@ -4,7 +4,7 @@ set -euo pipefail
 # Debian 12 with systemd, Docker and InfluxDB. None of their services starts by itself.
 make_system() {
   local packages=linux-image-amd64,systemd-sysv,udev,dbus,apparmor,docker.io,containernetworking-plugins,influxdb,influxdb-client
-  mmdebstrap --quiet --variant=minbase --dpkgopt=force-unsafe-io --include=$packages,curl,sudo,openssl,procps,iproute2 \
+  mmdebstrap --quiet --variant=minbase --dpkgopt=force-unsafe-io --include=$packages,libatomic1,curl,sudo,openssl,procps,iproute2 \
     --essential-hook='cd "$1" && mkdir -p etc/initramfs-tools/conf.d usr/share/initramfs-tools/modules.d &&
       echo MODULES=list > etc/initramfs-tools/conf.d/guest &&
       printf "%s\n" virtio_pci virtio_blk virtio_rng ext4 crc32c_generic 9pnet_virtio 9p > usr/share/initramfs-tools/modules.d/guest' \
