@@ -87,7 +87,7 @@ async function planScans(
   context: SelectContext,
 ): Promise<readonly TableScan[]> {
   const { request, pace } = context
-  const catalog = isPriorFill(plan.fill) ? withPriorTypes(context.catalog) : context.catalog
+  const catalog = isPriorFill(plan.fill) ? withPriorTypes(context.catalog, plan.castFields ?? []) : context.catalog
   const scans: TableScan[] = []
   for (const table of tables) {
     const counted = plan.seriesLimit + plan.seriesOffset > 0 ? await countedSeries(table, context) : null

@@ -103,6 +103,7 @@ test('fill(prior) takes the newest type of a field, a condition, and its place i
   expect(await db.ask(`SELECT last(*) FROM m WHERE ${today} fill(prior)`)).toEqual([
     `m | time=${day(0)} last_s=on last_v=2`,
   ])
+  expect(await db.ask(`SELECT last(s::float) FROM m WHERE ${today} fill(prior)`)).toEqual([`m | time=${day(0)} last=1`])
   const total = `SELECT sum(v) FROM (SELECT 10 * last(v) AS v FROM m GROUP BY time(1d), h fill(prior)) WHERE ${today}`
   expect(await db.ask(total)).toEqual([`m | time=${day(0)} sum=30`])
   const filtered = `SELECT last(v) FROM m WHERE v > 3 AND ${today} fill(prior)`

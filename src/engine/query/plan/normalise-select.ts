@@ -19,7 +19,7 @@ import { type ColumnKinds, type SourceColumns, subqueryColumns, tableColumns } f
 import { groupWindow, windowZoneOf } from './group-window.js'
 import { lookingBack } from './looking-back.js'
 import { planColumns, recallColumns } from './plan-columns.js'
-import { withPriorTypes } from './prior-types.js'
+import { castFieldsOf, withPriorTypes } from './prior-types.js'
 import { lookBackIn } from './read-call.js'
 import { resolveSources } from './resolve-sources.js'
 import type { SelectPlan } from './select-plan.js'
@@ -58,7 +58,8 @@ export function* normaliseSelect(
     )
   }
   const sources: SourceColumns[] = []
-  const schema = isPriorFill(statement.fill) ? withPriorTypes(catalog) : catalog
+  const castFields = isPriorFill(statement.fill) ? castFieldsOf(statement) : null
+  const schema = castFields === null ? catalog : withPriorTypes(catalog, castFields)
   for (const ofName of tables) for (const table of ofName) sources.push(tableColumns(schema, table, typeRange))
   for (const subquery of subqueries) sources.push(subqueryColumns(subquery))
   const { kinds, dimensions, fill, compiled, timeName } =
@@ -103,6 +104,7 @@ export function* normaliseSelect(
     rootDimensions: dimensions,
     window,
     fill,
+    castFields,
     isDescending,
     limit: statement.limit,
     offset: statement.offset,

@@ -2,15 +2,22 @@
 
 import { type FieldType, hasOutrankedType, isNumeric } from '../../domain/field-type.js'
 import { ALL_TIME, intersection } from '../../domain/time-range.js'
+import type { SelectStatement } from '../../influxql/ast.js'
+import { hasNode, varRefsOf } from '../../influxql/walk-expr.js'
 import type { Catalog } from '../catalog.js'
 import { preferred } from './column-kinds.js'
 
-/** Returns a catalog in which a range also has the fields of all earlier times. A number of old does not hide the strings of today. */
-export function withPriorTypes(catalog: Catalog): Catalog {
+/**
+ * Returns a catalog in which a range also has the fields of all earlier times. A number of old does not hide the strings of today.
+ * A field of `castFields` keeps all its types.
+ */
+export function withPriorTypes(catalog: Catalog, castFields: readonly string[]): Catalog {
   const fieldTypes: Catalog['fieldTypes'] = (table, range) => {
     const upToEnd = { ...ALL_TIME, endNs: range.endNs }
     const all = catalog.fieldTypes(table, upToEnd)
-    const mixed = new Set([...all].flatMap(([name, types]) => (hasOutrankedType(types) ? name : [])))
+    const mixed = new Set(
+      [...all].flatMap(([name, types]) => (hasOutrankedType(types) && !castFields.includes(name) ? name : [])),
+    )
     if (mixed.size === 0) return all
     const { database, retentionPolicy } = table
     const policies = [retentionPolicy, ...catalog.rollupsOf(database, retentionPolicy).map(({ name }) => name)]
@@ -28,4 +35,12 @@ export function withPriorTypes(catalog: Catalog): Catalog {
     return settled
   }
   return Object.assign(Object.create(catalog) as Catalog, { fieldTypes })
+}
+
+/** The fields whose type the statement names wherever it uses them. A wildcard uses all fields without a type. */
+export function castFieldsOf({ fields, condition }: SelectStatement): string[] {
+  const exprs = [...fields.map(({ expr }) => expr), ...(condition === null ? [] : [condition])]
+  if (fields.some(({ expr }) => hasNode(expr, ({ kind }) => kind === 'wildcard' || kind === 'regex'))) return []
+  const uses = Map.groupBy(exprs.flatMap(varRefsOf), ({ name }) => name)
+  return [...uses].flatMap(([name, refs]) => (refs.every(({ type }) => (type ?? 'field') !== 'field') ? name : []))
 }

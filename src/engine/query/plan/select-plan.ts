@@ -109,6 +109,8 @@ export interface SelectPlan {
   readonly rootDimensions: readonly string[]
   readonly window: Window | null
   readonly fill: FillMode
+  /** See `castFieldsOf`. Null unless the fill is `prior`. */
+  readonly castFields: readonly string[] | null
   readonly isDescending: boolean
   readonly limit: number
   readonly offset: number
