@@ -46,7 +46,14 @@ export {
 } from './flux/csv/annotated-csv.js'
 export { quoteString as quoteFluxString } from './flux/syntax/quote-string.js'
 export { formatDuration } from './influxql/duration.js'
-export { formatTime, printExpr, quoteIdent, quoteName, quoteString as quoteText } from './influxql/print-expr.js'
+export {
+  formatTime,
+  isQuotable,
+  printExpr,
+  quoteIdent,
+  quoteName,
+  quoteString as quoteText,
+} from './influxql/print-expr.js'
 export { varRefsOf, walkExpr } from './influxql/walk-expr.js'
 export { ORGANIZATION_ID, UNNAMED_ORGANIZATION } from './metadata/buckets/bucket-state.js'
 export { METADATA_SHARE, PROGRAM_BYTES } from './metadata/metadata-room.js'

@@ -104,6 +104,11 @@ export function quoteName(name: string): string {
   return `"${name.replace(/[\n\\"]/g, escapeOf)}"`
 }
 
+/** InfluxQL has no escape for a carriage return or NUL, so a name or string with one needs a bound parameter. */
+export function isQuotable(text: string): boolean {
+  return !/[\r\0]/.test(text)
+}
+
 const BARE = /^[A-Za-z_][A-Za-z0-9_]*$/
 
 /** Prints several names with dots between them. All but the last are always quoted. */

@@ -26,10 +26,10 @@ import {
 } from './move-layout.js'
 
 /** `peer` is the address of the other server. */
-export type MoveStep = {
-  readonly id: string
-  readonly peer: string
-} /** On the source. It resolves when no node has a client's change under way. */ & (
+export type MoveStep = { readonly id: string; readonly peer: string } & StepKind
+
+type StepKind =
+  /** On the source. It resolves when no node has a client's change under way. */
   | { readonly kind: 'pause' }
   /** On the source, after `pause`. It resolves when the views are up to date, and this node has all rows for good. */
   | { readonly kind: 'retire' }
@@ -39,7 +39,6 @@ export type MoveStep = {
   | { readonly kind: 'install'; readonly meta: MetaState }
   /** Removes the mark, so that the server takes changes again. */
   | { readonly kind: 'release' }
-)
 
 export interface MoveParts {
   readonly state: Metadata

@@ -87,7 +87,7 @@ async function planScans(
   context: SelectContext,
 ): Promise<readonly TableScan[]> {
   const { request, pace } = context
-  const catalog = isPriorFill(plan.fill) ? withPriorTypes(context.catalog, plan.castFields ?? []) : context.catalog
+  const catalog = plan.castFields === null ? context.catalog : withPriorTypes(context.catalog, plan.castFields)
   const scans: TableScan[] = []
   for (const table of tables) {
     const counted = plan.seriesLimit + plan.seriesOffset > 0 ? await countedSeries(table, context) : null

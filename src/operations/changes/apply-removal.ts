@@ -3,7 +3,7 @@
 import { ClientError } from '../../client/client-error.js'
 import { columnOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
-import { quoteName, quoteText } from '../../engine/client.js'
+import { isQuotable, quoteName, quoteText } from '../../engine/client.js'
 import { ALL_TIME, decodeSeriesKey, parseExpr, printExpr, type RemovalChange } from '../../engine/index.js'
 
 export async function applyRemoval(target: Target, removal: RemovalChange): Promise<void> {
@@ -49,7 +49,7 @@ async function deleteIn(
   }
 }
 
-/** Quotes names and strings. InfluxQL has no escape for a carriage return or NUL, so a text with one becomes a parameter. */
+/** Quotes names and strings. A text that cannot be quoted becomes a parameter. */
 class Words {
   readonly #params: unknown[] = []
 
@@ -58,11 +58,11 @@ class Words {
   }
 
   name(name: string): string {
-    return /[\r\0]/.test(name) ? `$p${this.#params.push({ identifier: name }) - 1}` : quoteName(name)
+    return isQuotable(name) ? quoteName(name) : `$p${this.#params.push({ identifier: name }) - 1}`
   }
 
   text(text: string): string {
-    return /[\r\0]/.test(text) ? `$p${this.#params.push(text) - 1}` : quoteText(text)
+    return isQuotable(text) ? quoteText(text) : `$p${this.#params.push(text) - 1}`
   }
 }
 

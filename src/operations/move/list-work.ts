@@ -2,7 +2,7 @@
 
 import { ClientError } from '../../client/client-error.js'
 import type { HttpClient } from '../../client/http-client.js'
-import { rangeAround, rangeSetOf } from '../../engine/client.js'
+import { isQuotable, rangeAround, rangeSetOf } from '../../engine/client.js'
 import type { PolicyLayout } from '../../engine/index.js'
 import { joinTypes } from '../diff/side-reader.js'
 import { clipRanges, subtractRanges } from '../rows/time-ranges.js'
@@ -57,9 +57,8 @@ async function listInPolicy(
   })
 }
 
-/** InfluxQL has no escape for a carriage return or NUL. */
 function requireQuotable({ database, retentionPolicy, measurement, types }: TableWork['table']): void {
-  const name = [database, retentionPolicy, measurement, ...types.keys()].find((each) => /[\r\0]/.test(each))
+  const name = [database, retentionPolicy, measurement, ...types.keys()].find((each) => !isQuotable(each))
   if (name === undefined) return
   const place = JSON.stringify(`${database}.${retentionPolicy}.${measurement}`)
   throw new ClientError('rejected', `${place} cannot move, because of a control character in ${JSON.stringify(name)}`, {

@@ -1,6 +1,6 @@
 /**
- * Makes the target's points of one table equal to the source's, slice by slice, and proves it by their digests. A slice is compared
- * first. If it differs, it is copied and compared again. If it still differs, the target has points or fields too many, so the slice is
+ * Makes the target's points of one table equal to the source's, slice by slice, and proves it by their digests. A long slice is compared
+ * first. If it differs or is short, it is copied and compared. If it still differs, the target has points or fields too many, so the slice is
  * deleted there and copied once more. The source may change meanwhile: the feed then makes those times unproved again.
  */
 

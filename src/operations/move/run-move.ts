@@ -1,5 +1,5 @@
 /**
- * The course of a move: copy and follow, cut over, or give up. The target gets the metadata once and whole, after the source has stopped
+ * The course of a move: copy, follow and cut over. The target gets the metadata once and whole, after the source has stopped
  * changing and all points have compared equal. It takes no change of a client before that metadata has been read back. The state directory
  * has each stage before its step is sent, so the command may be killed at any moment.
  */
@@ -33,17 +33,17 @@ const CURRENT_MS = 5000
 /** Returns for how long the writers were paused in this run, or null if they were not. */
 export async function runMove(run: MoveRun): Promise<number | null> {
   const { record, pauseMsMax } = run
-  let pausedMs: number | null = null
+  let pauseStartMs: number | null = null
   if (record.facts.stage === 'copying') {
     await prepare(run)
     const catchUp = new CatchUp(run)
     if (pauseMsMax === null) return await follow(run, catchUp, CURRENT_MS).then(() => null)
-    pausedMs = await retireSource(run, catchUp, pauseMsMax)
+    pauseStartMs = await retireSource(run, catchUp, pauseMsMax)
   }
   if (record.facts.stage === 'installing') await install(run)
   if (record.facts.stage === 'opening') await release(run, 'heir')
   record.save({ stage: 'done' })
-  return pausedMs === null ? null : performance.now() - pausedMs
+  return pauseStartMs === null ? null : performance.now() - pauseStartMs
 }
 
 async function prepare(run: MoveRun): Promise<void> {
