@@ -299,24 +299,34 @@ test.each(['Logger A\n', ''])('a second table with the title %j continues Logger
   expect(await place.points()).toEqual(pointsOf('m', 'v=0.5', 'v=1.5'))
 })
 
-test.each(['-200', '-7999', '-888.88', '-99.9'])('%s far below the readings may be a mark', async (mark) => {
-  const place = await open({ 'm.csv': hourly('c', '-12.5', mark, '1200.5') })
-  const { exit, hint } = await place.run('m.csv')
-  expect([exit, await place.points()]).toEqual([2, []])
-  await place.follow(hint)
-  expect(await place.points()).toEqual(pointsOf('m', 'c=-12.5', '', 'c=1200.5'))
-})
-
-test.each(['-1500.5 -700.5 300.5', '-1532.5 300.5', '-122.33 -122.33', '-99 -71.5', '-40.5 20.5'])(
-  '%s are readings',
-  async (text) => {
-    const place = await open({ 'm.csv': hourly('c', ...text.split(' ')) })
-    expect((await place.run('m.csv')).exit).toBe(0)
-    expect(await place.points()).toEqual(pointsOf('m', ...text.split(' ').map((value) => `c=${value}`)))
+test.each(['-200', '-7999', '-888.88', '-99.9', '-127', '9999', '6553.5', '65535', '9.9E+37'])(
+  '%s far from the readings may be a mark',
+  async (mark) => {
+    const place = await open({ 'm.csv': hourly('c', '-12.5', mark, '1200.5') })
+    const { exit, hint } = await place.run('m.csv')
+    expect([exit, await place.points()]).toEqual([2, []])
+    await place.follow(hint)
+    expect(await place.points()).toEqual(pointsOf('m', 'c=-12.5', '', 'c=1200.5'))
   },
 )
 
-test.each(['m.csv', 'm.parquet'])('a low number that repeats in %s may be a mark', async (name) => {
+test.each([
+  '-1500.5 -700.5 300.5',
+  '-1532.5 300.5',
+  '-122.33 -122.33',
+  '-99 -71.5',
+  '-40.5 20.5',
+  '999 1002.5',
+  '998.5 999',
+  '32.767 1.5',
+  '-3000 -3000 0.5',
+])('%s are readings', async (text) => {
+  const place = await open({ 'm.csv': hourly('c', ...text.split(' ')) })
+  expect((await place.run('m.csv')).exit).toBe(0)
+  expect(await place.points()).toEqual(pointsOf('m', ...text.split(' ').map((value) => `c=${value}`)))
+})
+
+test.each(['m.csv', 'm.parquet'])('the limit of an integer in %s may be a mark', async (name) => {
   const select = 'SELECT 1746086400 + t AS time, c FROM (VALUES (0, -32768), (1, -12), (2, -32768)) AS rows(t, c)'
   const place = await open({ 'm.csv': hourly('c', '-32768', '-12', '-32768'), 'm.parquet': selectParquet(select) })
   const { hint } = await place.run(name)

@@ -186,15 +186,16 @@ function inEachFormat(cells: readonly (number | string | null)[]): Record<string
   }
 }
 
-test.each(Object.entries(inEachFormat([1.5, -999])))(
-  'in %s, -999 gets a warning whose flag leaves it out',
-  async (name, make) => {
-    const place = await open({ [name]: make() })
-    const [flag] = /--missing=\S+/.exec((await place.run(`${name} --dry-run`)).stderr)!
-    expect((await place.run(`${name} ${flag}`)).stderr).not.toContain('warning')
-    expect(await place.points()).toEqual([`m n=0i,v=1.5 ${A}`, `m n=1i ${B}`])
-  },
-)
+test.each(
+  [-999, -127, 999.9].flatMap((mark) =>
+    Object.entries(inEachFormat([1.5, mark])).map((one) => [mark, ...one] as const),
+  ),
+)('%d in %s gets a question whose flag leaves it out', async (_, name, make) => {
+  const place = await open({ [name]: make() })
+  const [flag] = /--missing=\S+/.exec((await place.run(`${name} --dry-run`)).stderr)!
+  expect((await place.run(`${name} ${flag}`)).stderr).not.toContain('warning')
+  expect(await place.points()).toEqual([`m n=0i,v=1.5 ${A}`, `m n=1i ${B}`])
+})
 
 test.each(
   [

@@ -2,7 +2,7 @@
 
 import type { FieldType } from '../../../../engine/index.js'
 import type { Cell, DecimalSign, OddCell } from '../cell.js'
-import { mayBeMark } from '../values/missing-marks.js'
+import { Extremes } from '../values/missing-marks.js'
 import { isRounded, isUnavailable, KIND, KIND_COUNT, kindOf, readFloat } from '../values/read-number.js'
 import { splitQuantity, unitOf } from '../values/units.js'
 import type { AskedNumbers } from './asked-numbers.js'
@@ -42,6 +42,8 @@ export type Special = 'numeral' | 'quantity' | 'nested'
 /** A number with a currency or a unit, known or not: `$1.50`, `850 ms`. */
 const QUANTITY =
   /^(?:[-+]?(?:\p{Sc}|[A-Z]{3}\s)\s?[-+]?\d[\d.,'’\s]*|[-+]?\d[\d.,'’\s]*(?:\p{Sc}|[\p{L}µ°][\p{L}\d°/²³]{0,5}))$/u
+/** Other numbers are neither negative nor near a mark, so the first reading need not parse them. */
+const MAY_BE_EXTREME = /[-−‐–(e]|\d{3}/i
 const NESTED = /^(?:\{.*\}|\[.*\])$/s
 
 function specialOf(text: string, kind: number, isTyped: boolean): Special | null {
@@ -70,10 +72,8 @@ export class ColumnProfile {
   readonly #isStrict: boolean
   readonly #counts = new Uint32Array(KIND_COUNT)
   readonly #specials = new Map<Special, { count: number; readonly first: OddCell }>()
-  #least = 0
-  /** The least of the other numbers; 0 when none is negative. */
-  #nextLeast = 0
-  #isLeastRepeated = false
+  readonly #lows = new Extremes()
+  readonly #highs = new Extremes()
   #isSettled = false
   readonly #firsts = new Map<Example, OddCell>()
 
@@ -99,7 +99,7 @@ export class ColumnProfile {
       kind = KIND.text
     } else if (isTyped && typeof cell === 'string' && kind === KIND.boolean) kind = KIND.text
     const count = ++this.#counts[kind]
-    if (kind & SOME_NUMBER && (typeof cell !== 'string' || cell.includes('-'))) {
+    if (kind & SOME_NUMBER && (typeof cell !== 'string' || MAY_BE_EXTREME.test(cell))) {
       this.#noteNumber(readFloat(cell, (kind & SOME_POINT) === 0 || kind === OPEN_COMMA))
     }
     // Only the first cell of a kind is kept as an example.
@@ -127,15 +127,14 @@ export class ColumnProfile {
     for (const part of [this, this.units!.numbers]) {
       for (let kind = 0; kind < KIND_COUNT; kind++) if (kind & SOME_NUMBER) all.#counts[kind] += part.#counts[kind]
       for (const [name, cell] of part.#firsts) if (name !== 'text') all.#firsts.set(name, cell)
-      all.#noteNumber(part.#least)
+      all.#noteNumber(part.least)
     }
     return all
   }
 
   #noteNumber(value: number): void {
-    if (value <= this.#least) this.#isLeastRepeated = value === this.#least
-    if (value < this.#least) [this.#least, this.#nextLeast] = [value, this.#least]
-    else if (value > this.#least && value < this.#nextLeast) this.#nextLeast = value
+    if (value < 0) this.#lows.add(value)
+    else this.#highs.add(value)
   }
 
   #countSpecial(special: Special, text: string, line: number): void {
@@ -158,9 +157,9 @@ export class ColumnProfile {
     else if ((kind & SOME_NUMBER) !== 0 && (kind & SOME_POINT) === 0) keep('comma')
   }
 
-  /** Adds a column of a file whose columns have types. `lows`: its least numbers. */
-  addType(type: FieldType, lows: readonly number[]): void {
-    for (const low of lows) this.#noteNumber(low)
+  /** Adds a column of a file whose columns have types. `extremes`: its least and greatest numbers. */
+  addType(type: FieldType, extremes: readonly number[]): void {
+    for (const value of extremes) this.#noteNumber(value)
     const { text, boolean, large, pointInteger, pointFloat, commaInteger, commaFloat } = KIND
     const integer = pointInteger | commaInteger
     const kind = { string: text, boolean, integer, unsigned: integer | large, float: pointFloat | commaFloat }[type]
@@ -193,11 +192,12 @@ export class ColumnProfile {
 
   /** The least number; 0 when none is negative. */
   get least(): number {
-    return this.#least
+    return this.#lows.first
   }
 
-  get mayLeastBeMark(): boolean {
-    return mayBeMark(this.#least, this.#nextLeast, this.#isLeastRepeated)
+  /** The number that may stand for no value, such as -999. */
+  get doubtfulMark(): number | undefined {
+    return [this.#lows, this.#highs].find((side) => side.mayBeMark)?.first
   }
 
   /** The first cell that stands for no value, such as N/A. */
@@ -234,7 +234,7 @@ export class ColumnProfile {
     if (numbers === 0) return null
     if (this.#sum((kind) => (kind & float) !== 0 && (kind & integer) === 0) > 0) return 'float'
     if (this.#sum((kind) => (kind & KIND.large) !== 0) === 0) return 'integer'
-    return this.#least < 0 ? 'float' : 'unsigned'
+    return this.least < 0 ? 'float' : 'unsigned'
   }
 
   /** A cell that shows that the numbers of the column are codes, such as 08001; null when they are numbers. */

@@ -96,7 +96,8 @@ export class FieldSurvey {
     const isFitting = (one: FieldType): boolean => canHold(one, own) && !(one === 'unsigned' && profile.least < 0)
     const type = known.length === 0 || known.includes(own) ? own : known.find(isFitting)
     if (type === undefined) throw conflictOf(question, profile, { sign, own, known: known[0] })
-    if (!this.#isStrict && isNumeric(type) && profile.mayLeastBeMark) throw markFault(question, profile.least, type)
+    const mark = profile.doubtfulMark
+    if (!this.#isStrict && isNumeric(type) && mark !== undefined) throw markFault(question, mark, type)
     if (!this.#isStrict && number === 'string' && known.length === 0) refuseWords(question, profile, sign)
     return {
       type,

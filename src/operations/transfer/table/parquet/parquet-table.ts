@@ -14,7 +14,7 @@ import type { RowLayout } from '../row-layout.js'
 import { TableColumns, type TableColumnsOptions } from '../table-columns.js'
 import { TimeProfile, type TimeWishes, UTC_ASSUMED } from '../values/decide-time.js'
 import { LocalClock } from '../values/local-clock.js'
-import { type IsMark, MARK_MAX } from '../values/missing-marks.js'
+import { type IsMark, isUsualMark } from '../values/missing-marks.js'
 import { isNoValue } from '../values/read-number.js'
 import type { TimeFormat } from '../values/read-time.js'
 import { timeCellOf } from '../values/time-cell.js'
@@ -183,16 +183,14 @@ export class ParquetTable implements PointTable {
         }
       }
       if (isWhole) profile.isWrittenAsFloat = true
-      const value = valueSql(this.#columns[index], type)
-      const lows =
-        isNumeric(type) && Number(least) <= MARK_MAX
-          ? await this.#rows([value, 'count(*) > 1'], `WHERE ${value} < 0 GROUP BY 1 ORDER BY 1 LIMIT ${MARKS_MAX}`)
-          : [[type === 'string' ? 0 : least]]
-      // A placeholder such as -999 can hide the real minimum.
-      const numbers = lows
-        .flatMap(([low, isRepeated]) => (isRepeated ? [low, low] : [low]))
-        .map((low) => (isMark?.(low) ? Math.sign(Number(low)) : Number(low)))
-      profile.addType(isWhole ? 'integer' : type, numbers)
+      const extremes = isNumeric(type) ? [least, most] : []
+      // A mark or an infinity hides the extremes of the measured numbers.
+      if (extremes.some((cell) => isEmpty(cell) || isUsualMark(Number(cell)))) {
+        const distinct = `DISTINCT ${valueSql(this.#columns[index], type)}`
+        for (const order of ['ASC', 'DESC'])
+          extremes.push(...(await this.#rows([distinct], `ORDER BY 1 ${order} LIMIT ${MARKS_MAX}`)).flat())
+      }
+      profile.addType(isWhole ? 'integer' : type, extremes.filter((cell) => !isEmpty(cell)).map(Number))
     }
   }
 

@@ -19,20 +19,39 @@ export function markTestOf(marks: readonly string[]): IsMark | null {
 }
 
 function numberOf(text: string): number {
-  return /^[-+]? *\d{1,15}(?:[.,]\d*)?$/.test(text) ? Number(text.replace(',', '.').replaceAll(' ', '')) : Number.NaN
+  return /^[-+]? *\d{1,15}(?:[.,]\d*)?(?:e[-+]\d+)?$/i.test(text)
+    ? Number(text.replace(',', '.').replaceAll(' ', ''))
+    : Number.NaN
 }
 
 function nearFloat(value: number): number {
-  return Number.isInteger(value) ? value : Math.fround(value)
+  return Number.isSafeInteger(value) ? value : Math.fround(value)
 }
 
-export const MARK_MAX = -99
+const USUAL_MARK =
+  /^(?:-(?:99(?:\.9+)?|12[78]|200|273\.15|999\.25)|-?(?:[67]?9{3,}(?:\.9+)?|8{3,}(?:\.8+)?|7{4,}|9\.91?e\+37))$/
+/** The limits of integers of 16 and 32 bits, which a logger may scale by a power of ten. */
+const INTEGER_LIMIT = /^-?(?:3276[78]|65535|214748364[78]|4294967295)$/
 
-/**
- * Whether the least number of a field may be a mark: it is three times as far below zero as the `next` one, and does not
- * look measured. Longitudes and signal levels lie between -100 and -200, and a mark has at most 15 digits.
- */
-export function mayBeMark(least: number, next: number, isRepeated: boolean): boolean {
-  const isLow = [MARK_MAX, -99.9, -99.99].includes(least) || (least <= -200 && least > -1e15)
-  return isLow && least < 3 * next && (isRepeated || new Set(String(least).match(/\d/g)).size <= 2)
+/** Whether loggers commonly write this number for a missing value. */
+export function isUsualMark(value: number): boolean {
+  // Seven digits undo the rounding to a float of 32 bits.
+  const text = String(Number.isSafeInteger(value) ? value : Number(value.toPrecision(7)))
+  return USUAL_MARK.test(text) || (Math.abs(value) > 300 && INTEGER_LIMIT.test(text.replace('.', '')))
+}
+
+/** The two numbers of a column that are furthest from zero, on one side of it. */
+export class Extremes {
+  first = 0
+  #second = 0
+
+  add(value: number): void {
+    if (Math.abs(value) > Math.abs(this.first)) [this.first, this.#second] = [value, this.first]
+    else if (value !== this.first && Math.abs(value) > Math.abs(this.#second)) this.#second = value
+  }
+
+  /** A usual mark that lies near other numbers is measured, as 999 hPa or -99 dBm are. */
+  get mayBeMark(): boolean {
+    return isUsualMark(this.first) && Math.abs(this.first) > 2 * Math.abs(this.#second)
+  }
 }

@@ -170,7 +170,8 @@ function isDigit(code: number): boolean {
  */
 function quickNumber(text: string, isComma: boolean): number {
   if (!isDigit(text.charCodeAt(text.length - 1)) || text.charCodeAt(1) > NINE) return Number.NaN
-  return isComma && text.includes('.') ? Number.NaN : +text
+  if (!isComma) return +text
+  return text.includes('.') ? Number.NaN : +text.replace(',', '.')
 }
 
 /** NaN when the cell has no number. */
