@@ -61,7 +61,10 @@ test('rows with too many cells are refused, and one that the end of the file cut
   const text = 'time,v,w\n1700000000,1,2\n1700000001,1,2,3\n1700000002,1\n1700000003,1'
   const { lines, refused } = await readTables({ 'm.csv': text })
   expect(lines).toEqual([`m v=1i ${'1700000002000000000'}`, `m v=1i,w=2i ${NS}`].sort())
-  expect(refused).toEqual(['3: more cells than the header has columns (3)', '5: the file ends within the row'])
+  expect(refused).toEqual([
+    '3: more cells than the header has columns (3); a decimal comma, or a comma in a text, needs quotes',
+    '5: the file ends within the row',
+  ])
 })
 
 test('blocks are as long as was asked for, and no row is lost between them', async () => {

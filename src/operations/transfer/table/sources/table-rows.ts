@@ -327,7 +327,8 @@ export class TableRows {
     // that the file was cut off.
     if (isOpen && cells.length < this.#namedCount) return 'the file ends within the row'
     if (filled > width || (filled < width && !this.#rules.areEmptyCellsSeen)) {
-      return `${filled < width ? 'fewer' : 'more'} cells than the header has columns (${width})`
+      const advice = this.#rules.separator === ',' ? '; a decimal comma, or a comma in a text, needs quotes' : ''
+      return `${filled < width ? 'fewer' : 'more'} cells than the header has columns (${width})${advice}`
     }
     if (cells.length > width) cells.length = width
     while (cells.length < width) cells.push(null)
