@@ -5,7 +5,9 @@ import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { postToClickHouse } from '../../src/client/post-to-clickhouse.js'
+import type { HttpPost } from '../../src/engine/index.js'
 import { version2Client } from '../daemon/http/v2/version-2-client.js'
 import { openTestEngine } from '../engine/open-test-engine.js'
 import { runBin } from '../support/built-bin.js'
@@ -91,6 +93,33 @@ test('a shard that stands still ends the write and the query that wait for it', 
   process.kill(clickhouse.pidOf(2), 'SIGCONT')
   await expect.poll(() => node.write(LINES.replaceAll('v=1 1', 'v=1 2'))).toBe('204')
   expect(await node.count()).toContain('[[0,40]]')
+})
+
+test('a repeated insert is stored, although ClickHouse has crashed between its token and its part', async () => {
+  const database = new TestDatabase(clickhouse.urls.slice(0, 1))
+  let isCrashDue = false
+  const post: HttpPost = async (request) => {
+    const response = await postToClickHouse(request)
+    if (!isCrashDue || !request.url.includes('insert_deduplication_token')) return response
+    isCrashDue = false
+    for await (const _ of response.body);
+    const part = await database.ask(
+      "SELECT path FROM system.parts WHERE database = '$db' AND table = 'points' ORDER BY max_block_number DESC, level LIMIT 1",
+    )
+    await clickhouse.killShard(1)
+    rmSync(part, { recursive: true })
+    await clickhouse.startShard(1)
+    throw new Error('other side closed')
+  }
+  const db = await openTestEngine(database.engineOptions({ post }))
+  onTestFinished(() => db.remove())
+  let value = 0
+  // On a busy machine, the restart may outlast the retries, and the write is not confirmed.
+  await vi.waitFor(() => {
+    isCrashDue = true
+    return db.write(`m v=${++value} 1`)
+  }, 90_000)
+  expect([isCrashDue, await database.ask('SELECT float FROM $db.readable')]).toEqual([false, String(value)])
 })
 
 test('a full disk of ClickHouse is a 503 that says so, and queries go on', async () => {

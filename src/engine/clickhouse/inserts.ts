@@ -203,10 +203,18 @@ export class Inserts {
     const { monotonicMs, randomBytes } = this.#state.options
     const sql = `INSERT INTO ${this.#servers.tables.localPoints} FORMAT Native`
     // Each replica gets its own token. Otherwise it would confirm a repeated insert whose rows only the crashed replica has.
-    const tokens = new Map<Server, string>()
-    const send = (server: Server) => {
-      const token = tokens.getOrInsertComputed(server, () => Buffer.from(randomBytes(16)).toString('hex'))
-      return server.run({ sql, body, settings: this.#settingsOf(token, quorum), timeoutMs: INSERT_MS_MAX })
+    const firsts = new Map<Server, { readonly token: string; readonly sentMs: number }>()
+    const send = async (server: Server): Promise<void> => {
+      const isRepeated = firsts.has(server)
+      if (!isRepeated)
+        firsts.set(server, { token: Buffer.from(randomBytes(16)).toString('hex'), sentMs: monotonicMs() })
+      const { token, sentMs } = firsts.get(server)!
+      await server.run({ sql, body, settings: this.#settingsOf(token, quorum), timeoutMs: INSERT_MS_MAX })
+      // A table without replicas records the token before it commits the part. So after a crash, the token proves nothing.
+      if (isRepeated && (await server.uptimeMs()) < monotonicMs() - sentMs) {
+        firsts.delete(server)
+        await send(server)
+      }
     }
     const endMs = monotonicMs() + WAIT_MS_MAX
     let doubt: ClickHouseError | null = null

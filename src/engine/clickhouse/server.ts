@@ -82,6 +82,11 @@ export class Server {
     return (await this.#text({ sql: 'SELECT version()', settings: WHOLE_RESULT, ...manner })).trim()
   }
 
+  /** ClickHouse rounds it down to whole seconds. */
+  async uptimeMs(): Promise<number> {
+    return 1000 * Number(await this.run({ sql: 'SELECT uptime()', settings: { default_format: 'TabSeparated' } }))
+  }
+
   /** For small results. All 64-bit integers are strings. */
   async rows<Row>(sql: string, manner: Manner = {}): Promise<Row[]> {
     const settings = { default_format: 'JSONEachRow', output_format_json_quote_64bit_integers: 1 }

@@ -27,6 +27,7 @@ class FakeShard {
   readonly withoutTables = new Set<string>()
   partitionPartCount = 1
   hasMasks = 0
+  uptimeSeconds = 3600
   /** Returns ClickHouse's error for a statement. */
   refuse: (sent: Sent) => string | false = () => false
   #head = ''
@@ -90,6 +91,7 @@ class FakeShard {
     if (/^SELECT (DISTINCT _)?partition_id/.test(sql)) return '{"id":"1-0"}'
     if (sql.startsWith('SELECT engine_full')) return 'SETTINGS index_granularity = 4096'
     if (sql.startsWith('CHECK GRANT')) return '1'
+    if (sql === 'SELECT uptime()') return `${this.uptimeSeconds}\n`
     if (sql === 'SELECT version()') return '26.7.1'
     if (!sql.startsWith('SELECT version() AS')) return ''
     return JSON.stringify({
@@ -226,6 +228,19 @@ test('a repeated insert keeps its token on one replica, and gets a new one on th
   const [first, second, ...more] = [...new Set(sent)].map((each) => each.split(' '))
   expect([first[0], second[0], more]).toEqual(['a', 'b', []])
   expect(second[1]).not.toBe(first[1])
+})
+
+test.each([
+  [3600, 1],
+  [0, 2],
+])('a server that has run for %d s gets a repeated insert with %d different tokens', async (seconds, count) => {
+  const shard = new FakeShard()
+  const db = await shard.open()
+  const inserts = () => shard.sent.filter(({ sql }) => sql.startsWith('INSERT INTO `hb`.points'))
+  shard.uptimeSeconds = seconds
+  shard.refuse = (sent) => sent === inserts()[0] && 'other side closed'
+  await db.write('m v=1 1')
+  expect(new Set(inserts().map(({ settings }) => settings['insert_deduplication_token'])).size).toBe(count)
 })
 
 test('a replica that was away is no survivor, although it has all inserts of the replicas that are left', async () => {
