@@ -114,7 +114,13 @@ export function victoriaMetrics(): ServerKind {
     },
     command: ({ dataDir, port }) => ({
       file: VICTORIA_PROGRAM,
-      args: [`-storageDataPath=${dataDir}`, `-httpListenAddr=127.0.0.1:${port}`, '-retentionPeriod=100y'],
+      args: [
+        `-storageDataPath=${dataDir}`,
+        `-httpListenAddr=127.0.0.1:${port}`,
+        '-retentionPeriod=100y',
+        // By default, it closes each connection after two minutes.
+        '-http.connTimeout=0',
+      ],
       env: {},
     }),
     pathOf({ range }) {
