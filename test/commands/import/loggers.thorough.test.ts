@@ -299,7 +299,7 @@ test.each(['Logger A\n', ''])('a second table with the title %j continues Logger
   expect(await place.points()).toEqual(pointsOf('m', 'v=0.5', 'v=1.5'))
 })
 
-test.each(['-200', '-7999', '-888.88', '-99.9', '-127', '9999', '6553.5', '65535', '9.9E+37'])(
+test.each(['-200', '-7999', '-888.88', '-99.9', '-127', '-9900', '9999', '6553.5', '65535', '9.9E+37'])(
   '%s far from the readings may be a mark',
   async (mark) => {
     const place = await open({ 'm.csv': hourly('c', '-12.5', mark, '1200.5') })
@@ -333,6 +333,12 @@ test.each(['m.csv', 'm.parquet'])('the limit of an integer in %s may be a mark',
   expect(hint).toContain('--missing=-32768')
   await place.follow(hint)
   expect(await place.points()).toEqual([expect.stringContaining('c=-12i')])
+})
+
+test('each of two marks in a column gets its question', async () => {
+  const place = await open({ 'm.csv': hourly('c', '1.5', '77777', '88888') })
+  expect((await place.run('m.csv')).hint).toContain('--missing=88888')
+  expect((await place.run('m.csv --missing=88888')).hint).toContain('--missing=77777')
 })
 
 test('south and west are negative in a coordinate, and W is watts elsewhere', async () => {

@@ -29,7 +29,7 @@ function nearFloat(value: number): number {
 }
 
 const USUAL_MARK =
-  /^(?:-(?:99(?:\.9+)?|12[78]|200|273\.15|999\.25)|-?(?:[67]?9{3,}(?:\.9+)?|8{3,}(?:\.8+)?|7{4,}|9\.91?e\+37))$/
+  /^(?:-(?:99(?:\.9+)?|12[78]|200|273\.15|999\.25|9900)|-?(?:[67]?9{3,}(?:\.9+)?|8{3,}(?:\.8+)?|7{4,}|9\.91?e\+37))$/
 /** The limits of integers of 16 and 32 bits, which a logger may scale by a power of ten. */
 const INTEGER_LIMIT = /^-?(?:3276[78]|65535|214748364[78]|4294967295)$/
 
@@ -50,8 +50,8 @@ export class Extremes {
     else if (value !== this.first && Math.abs(value) > Math.abs(this.#second)) this.#second = value
   }
 
-  /** A usual mark that lies near other numbers is measured, as 999 hPa or -99 dBm are. */
+  /** A usual mark that lies near other numbers is measured, as 999 hPa or -99 dBm are. One mark must not hide another. */
   get mayBeMark(): boolean {
-    return isUsualMark(this.first) && Math.abs(this.first) > 2 * Math.abs(this.#second)
+    return isUsualMark(this.first) && (Math.abs(this.first) > 2 * Math.abs(this.#second) || isUsualMark(this.#second))
   }
 }
