@@ -67,10 +67,11 @@ export class ScriptStorage implements FluxStorage {
     const checkPrivilege = (): void => {
       if (authorizer?.mayWrite(target.database, target.retentionPolicy) ?? true) return
       if (!this.#mayRead(bucket)) throw notFound(ref, `requires WRITE on ${target.database}`)
-      throw new HyperbyteError(
-        'forbidden',
-        `to() needs the privilege WRITE on ${target.database}, or the scope write:${target.database}`,
-      )
+      const missing =
+        authorizer?.tag === undefined
+          ? `the privilege WRITE on ${target.database}, or the scope write:${target.database}`
+          : 'a token without a tag'
+      throw new HyperbyteError('forbidden', `to() needs ${missing}`)
     }
     checkPrivilege()
     this.#targets.push(target)

@@ -108,6 +108,15 @@ test('each kind of statement that is not listed as allowed is refused', async ()
   for (const text of REFUSED_STATEMENTS) expect((await ask(siteA, text)).status, text).toBe(403)
 })
 
+test('the refusal of to() names the tag as its cause, because no scope would help', async () => {
+  const script = 'from(bucket: "db") |> range(start: 0) |> to(bucket: "db")'
+  const { status, text } = await send(siteA, 'POST', '/api/v2/query', script, {
+    'content-type': 'application/vnd.flux',
+  })
+  expect(status).toBe(403)
+  expect(text).toContain('to() needs a token without a tag')
+})
+
 test('each scope opens only its own action on its own database', async () => {
   await db.ask('CREATE DATABASE second')
   const reader = await create('reader', { scopes: ['read:db'], tag: SITE_A })
