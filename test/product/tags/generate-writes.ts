@@ -1,5 +1,6 @@
 /** Generates the points of a history, and sends them in each format of each route. All numbers are whole, so that sums are exact. */
 
+import { gzipSync } from 'node:zlib'
 import { encode } from '@msgpack/msgpack'
 import { encodeColumnarMsgpack } from '../../../src/client/codec/encode-columnar-msgpack.js'
 import { encodeSnappy } from '../../../src/engine/client.js'
@@ -8,6 +9,7 @@ import { day } from '../../engine/views/open-view.js'
 import type { Random } from '../../support/random.js'
 import type { Request } from './generate-requests.js'
 import { foreignTags, MARK, ownTags } from './tag-names.js'
+import { BODY_BYTES_MAX } from './twin.js'
 
 export interface Point {
   readonly measurement: string
@@ -60,6 +62,13 @@ export const WRITE_WAYS: readonly WriteWay[] = [
   lineWay('/write?db=db&restore=true&copy=true'),
   lineWay('/api/v2/write?bucket=db'),
   lineWay('/api/v3/write_lp?db=db&precision=ns'),
+  {
+    measurements: ANY,
+    requestOf: (points) => {
+      const body = gzipSync(`#${'-'.repeat(BODY_BYTES_MAX)}\n${printLines(points)}`)
+      return { target: '/write?db=db', body, headers: { 'content-encoding': 'gzip' } }
+    },
+  },
   {
     measurements: ['prom'],
     requestOf: (points) => {

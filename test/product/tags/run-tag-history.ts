@@ -4,15 +4,13 @@
  */
 
 import { expect } from 'vitest'
-import { findRoute } from '../../../src/daemon/http/route-table.js'
-import { ROWS } from '../../daemon/access-rows.js'
 import type { Answer } from '../../daemon/http/open-test-server.js'
 import { day } from '../../engine/views/open-view.js'
 import { Random } from '../../support/random.js'
+import { checkEndOfRights, checkRefusedRequests, checkSpoilers, FRESH_ROW } from './check-refusals.js'
 import { flux, generateRead, influxql, type Request, showsFields } from './generate-requests.js'
 import { foreignPoint, ownPoint, type Point, printLines, WRITE_WAYS } from './generate-writes.js'
-import { REFUSED_STATEMENTS } from './refused-statements.js'
-import { IS_FOREIGN, MARK, SERIES_COUNTS } from './tag-names.js'
+import { EXPIRED, IS_FOREIGN, MARK, SERIES_COUNTS } from './tag-names.js'
 import type { Twin } from './twin.js'
 
 export interface Twins {
@@ -23,7 +21,7 @@ export interface Twins {
 }
 
 /** Of all histories. `filledCount`: the compared responses that have a point or a name. */
-export const totals = { historyCount: 0, comparedCount: 0, filledCount: 0, refusedCount: 0 }
+export const totals = { historyCount: 0, comparedCount: 0, filledCount: 0 }
 
 const READS_PER_ROUND = 8
 const RAW_DAYS = 6
@@ -55,10 +53,7 @@ const RACES: readonly (readonly [Request, string])[] = [
   [influxql(`SELECT * FROM raced WHERE ${RECENT}`), ALL_ALLOWED],
 ]
 
-const CLOSED_ROUTES = ROWS.filter(({ target }) => {
-  const { takesTag, access } = findRoute(target.split('?')[0])!
-  return !takesTag && access !== 'public'
-})
+const READ_FOREIGN = influxql(`SELECT * FROM /.*/ WHERE ${IS_FOREIGN} GROUP BY *`, '&rollups=off')
 
 export class TagHistory {
   readonly #twins: Twins
@@ -83,13 +78,16 @@ export class TagHistory {
     await this.#twins.move()
     await this.#read()
     await this.#writeAsSite()
+    await this.#writeAtOnce()
     await this.#writeSpoilers()
     await this.#change(RAW_DAYS)
     if (this.#random.chance(0.3)) await this.#each((twin) => twin.settle())
     await this.#read()
     for (const request of this.#random.some(RARE_READS, 1)) await this.#askBesideAdmin(request)
     await this.#race()
-    await this.#askRefused()
+    await this.#listForeignPolicy()
+    await checkRefusedRequests(this.#twins.whole, this.#seed)
+    await checkEndOfRights(this.#twins.whole)
     totals.historyCount++
   }
 
@@ -104,7 +102,12 @@ export class TagHistory {
       ownPoint(random, 'power', i, random.below(ownDays)),
     )
     const anchors = [0, 1, 2, 3, 4, 5].map((daysAgo) => ownPoint(random, 'power', 0, daysAgo))
-    await this.#write([...this.#somePoints(['power', 'mixed', 'prom'], ownDays), ...each, ...anchors])
+    await this.#write([
+      ...this.#somePoints(['power', 'mixed', 'prom'], ownDays),
+      ...each,
+      ...anchors,
+      foreignPoint(random, EXPIRED, ALL_DAYS - 1),
+    ])
     await this.#write(
       Array.from({ length: 200 }, () => foreignPoint(random, this.#anyMeasurement(), random.below(ALL_DAYS))),
     )
@@ -179,8 +182,7 @@ export class TagHistory {
     const { measurements, requestOf } = WRITE_WAYS[this.#seed % WRITE_WAYS.length]
     const points = [...this.#somePoints(measurements, RAW_DAYS), ownPoint(this.#random, measurements[0], 0, 1)]
     const allowed = points.filter(({ isOwn }) => isOwn)
-    const readForeign = influxql(`SELECT * FROM /.*/ WHERE ${IS_FOREIGN} GROUP BY *`, '&rollups=off')
-    const before = await whole.read('admin', readForeign)
+    const before = await whole.read('admin', READ_FOREIGN)
     const { status, text } = await whole.write('site', requestOf(points))
     const context = `${this.#describe(requestOf(points))}: ${text}`
     if (allowed.length === points.length) expect(status, context).toBe(204)
@@ -189,18 +191,36 @@ export class TagHistory {
         new RegExp(`^400 .*tag not allowed.* dropped=${points.length - allowed.length}\\b`),
       )
     expect((await own.write('site', requestOf(allowed))).status, context).toBe(204)
-    expect((await whole.read('admin', readForeign)).text, context).toBe(before.text)
+    expect((await whole.read('admin', READ_FOREIGN)).text, context).toBe(before.text)
     await this.#ask(
       influxql(measurements.map((name) => `SELECT * FROM ${name} WHERE time >= ${day(RAW_DAYS)}`).join(';')),
     )
   }
 
-  /** These rows have an allowed value, but would change what a name means to all sites. */
+  /** The server joins small writes that arrive together. */
+  async #writeAtOnce(): Promise<void> {
+    const { whole, own } = this.#twins
+    const requestOf = (point: Point) => ({ target: '/write?db=db', body: printLines([point]) })
+    const allowed = [1, 2, 3].map((daysAgo) => ownPoint(this.#random, 'power', 0, daysAgo))
+    const points = allowed.flatMap((point) => [point, foreignPoint(this.#random, 'power', 1)])
+    const answers = await Promise.all(points.map((point) => whole.write('device', requestOf(point))))
+    expect(
+      answers.map(({ status }) => status),
+      `history ${this.#seed}`,
+    ).toEqual(points.map(({ isOwn }) => (isOwn ? 204 : 400)))
+    for (const point of allowed) await own.write('device', requestOf(point))
+  }
+
   async #writeSpoilers(): Promise<void> {
-    const spoilers = ['site=a unit=1', 'site=a,v=1 n=1i', 'site=a n=1.5']
-    const body = spoilers.map((rest) => `power,${rest} ${day(-30)}`).join('\n')
-    const { text } = await this.#twins.whole.write('site', { target: '/write?db=db', body })
-    expect(text, `history ${this.#seed}`).toContain(`dropped=${spoilers.length}`)
+    await checkSpoilers(this.#twins.whole)
+    await this.#twins.own.write('site', { target: '/write?db=db', body: FRESH_ROW })
+  }
+
+  /** Flux lists the measurements of a bucket, and here only foreign series have points. */
+  async #listForeignPolicy(): Promise<void> {
+    await this.#askBoth('CREATE RETENTION POLICY theirs ON db DURATION INF REPLICATION 1')
+    await this.#write([foreignPoint(this.#random, 'power', 1)], '&rp=theirs')
+    await this.#ask(flux('import "influxdata/influxdb/schema" schema.measurements(bucket: "db/theirs", start: 0)'))
   }
 
   /** Deletes allowed series between planning and reading, so that the measurement may have as many series left as the plan has. */
@@ -214,25 +234,15 @@ export class TagHistory {
       if (random.chance(0.7)) await this.#each((twin) => twin.flush())
     }
     const [request, condition] = random.chance(0.8) ? RACES[this.#seed % RACES.length] : random.pick(RACES)
-    const statement = `DROP SERIES FROM raced WHERE ${condition}`
-    const { whole, own } = this.#twins
-    const wanted = await own.readBeside(statement, request)
-    this.#compare(request, await whole.readBeside(statement, request), wanted)
-  }
-
-  /** The histories go through both tables, a few rows each. */
-  async #askRefused(): Promise<void> {
-    const rowsOf = <Row>(rows: readonly Row[]) => [0, 1].map((i) => rows[(2 * this.#seed + i) % rows.length])
-    const requests = [
-      ...rowsOf(REFUSED_STATEMENTS).map((text) => influxql(`SHOW DATABASES; ${text}`)),
-      ...(rowsOf(CLOSED_ROUTES) as Request[]),
-      flux('from(bucket: "db") |> range(start: -1d) |> set(key: "site", value: "c") |> to(bucket: "db")'),
-    ]
-    for (const request of requests) {
-      const { status, text } = await this.#twins.whole.read('site', request)
-      expect(status, `${this.#describe(request)}: ${text}`).toBe(403)
-      totals.refusedCount++
-    }
+    const readBesideDrop = (twin: Twin) =>
+      twin.readBeside(async () => {
+        await twin.first.ask(`DROP SERIES FROM raced WHERE ${condition}`)
+        // A merged file has no tombstones, which would keep storage from its shortcuts.
+        await twin.flush()
+        await twin.merge()
+      }, request)
+    const wanted = await readBesideDrop(this.#twins.own)
+    this.#compare(request, await readBesideDrop(this.#twins.whole), wanted)
   }
 
   async #ask(request: Request): Promise<void> {

@@ -3,6 +3,8 @@
 import type { Random } from '../../support/random.js'
 
 export const MARK = 'ZZ'
+/** A foreign measurement whose raw points expire, so that only its rollup has the types. */
+export const EXPIRED = `${MARK}old`
 export const TAG = { key: 'site', values: ['a', 'b'] }
 /** A condition for all series that the token may not see. */
 export const IS_FOREIGN = "site != 'a' AND site != 'b'"

@@ -22,9 +22,15 @@ export interface World {
   move?(nodes: Nodes, options: Partial<EngineOptions>): Promise<Nodes>
 }
 
-export type Client = 'admin' | 'site'
+const SCOPES = { admin: ['admin'], site: ['read:db', 'append:db'], reader: ['read:db'], device: ['append:db'] }
 
-const VALUES = { admin: 'a'.repeat(32), site: 's'.repeat(32) }
+/** All but the admin have the twin's tag. */
+export type Client = keyof typeof SCOPES
+
+const tokenOf = (client: Client) => client.padEnd(32, '0')
+
+/** A packed body that unpacks to more is stored in pieces. */
+export const BODY_BYTES_MAX = 100_000
 
 /** The kinds of plans that the reads of tokens with a tag have taken. */
 export const takenPlans = new Set<string>()
@@ -48,7 +54,8 @@ export class Twin {
   }
 
   static async serve(nodes: Nodes, tag: AllowedTag | undefined): Promise<Twin> {
-    const servers = await Promise.all(nodes.all.map(({ engine }) => openServerFor(engine, { isAuthEnabled: true })))
+    const settings = { isAuthEnabled: true, bodyBytesMax: BODY_BYTES_MAX }
+    const servers = await Promise.all(nodes.all.map(({ engine }) => openServerFor(engine, settings)))
     return new Twin(nodes, tag, servers)
   }
 
@@ -58,18 +65,23 @@ export class Twin {
 
   /** Tokens that the nodes have already stay. */
   async addTokens(): Promise<void> {
-    const admin = tokenAdminOf(this.first.engine)
-    const present = (await admin.list()).tokens.map(({ name }) => name)
-    if (!present.includes('admin')) await admin.create({ names: ['admin'], scopes: ['admin'], value: VALUES.admin })
-    if (!present.includes('site'))
-      await admin.create({ names: ['site'], scopes: ['read:db', 'append:db'], tag: this.#tag, value: VALUES.site })
+    const { tokens } = await tokenAdminOf(this.first.engine).list()
+    for (const client of Object.keys(SCOPES) as Client[])
+      if (!tokens.some(({ name }) => name === client))
+        await this.#addToken(client, client === 'admin' ? undefined : this.#tag)
+  }
+
+  /** The site's value stays the same. */
+  async replaceTag(tag: AllowedTag | undefined): Promise<void> {
+    await tokenAdminOf(this.first.engine).revoke('site')
+    await this.#addToken('site', tag)
   }
 
   /** Gives the nodes an empty database. New series then take the ordinals of the earlier ones. */
   async empty(): Promise<void> {
     await this.first.ask('DROP DATABASE db; CREATE DATABASE db')
-    await tokenAdminOf(this.first.engine).revoke('site')
     await this.addTokens()
+    await this.replaceTag(this.#tag)
     for (const { engine } of this.nodes.all) await engine.freeSeries()
   }
 
@@ -83,14 +95,9 @@ export class Twin {
     return answer
   }
 
-  /** Runs the statement between the planning and the first read of storage, or else at the end. */
-  async readBeside(statement: string, request: Request): Promise<Answer> {
-    // A merged file has no tombstones, which would keep storage from its shortcuts.
-    this.#beforeRead = () =>
-      this.first
-        .ask(statement)
-        .then(() => this.flush())
-        .then(() => this.merge())
+  /** Makes the change between the planning and the first read of storage, or else at the end. */
+  async readBeside(change: () => Promise<unknown>, request: Request): Promise<Answer> {
+    this.#beforeRead = change
     const answer = await this.read('site', request)
     await this.#beforeRead?.()
     this.#beforeRead = null
@@ -119,6 +126,15 @@ export class Twin {
     for (const { server } of this.#servers) await server.close()
   }
 
+  #addToken(client: Client, tag: AllowedTag | undefined): Promise<unknown> {
+    return tokenAdminOf(this.first.engine).create({
+      names: [client],
+      scopes: SCOPES[client],
+      tag,
+      value: tokenOf(client),
+    })
+  }
+
   #delayReads(scanner: Scanner): void {
     const wait = async (): Promise<void> => {
       const waiting = this.#beforeRead
@@ -142,6 +158,6 @@ export class Twin {
 }
 
 function send(server: TestServer<Engine>, client: Client, { method, target, body, headers }: Request): Promise<Answer> {
-  const authorization = `Token ${VALUES[client]}`
+  const authorization = `Token ${tokenOf(client)}`
   return server.send(method ?? 'POST', target, { body, headers: { authorization, ...headers } })
 }
