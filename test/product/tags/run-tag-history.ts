@@ -45,7 +45,7 @@ const RACES: readonly (readonly [Request, string])[] = [
   [influxql(`SHOW SERIES FROM raced WHERE ${RECENT}`), ALL_ALLOWED],
   [
     flux(
-      `from(bucket: "db") |> range(start: time(v: ${day(5)}), stop: time(v: ${day(0)})) |> filter(fn: (r) => ${TWO_SELECTS})`,
+      `from(bucket: "db") |> range(start: time(v: ${day(5)}), stop: time(v: ${day(0)})) |> filter(fn: (r) => ${TWO_SELECTS}) |> group(columns: ["_field"])`,
     ),
     "unit = 'anchor'",
   ],
@@ -197,18 +197,17 @@ export class TagHistory {
     )
   }
 
-  /** The server joins small writes that arrive together. */
   async #writeAtOnce(): Promise<void> {
     const { whole, own } = this.#twins
     const requestOf = (point: Point) => ({ target: '/write?db=db', body: printLines([point]) })
     const allowed = [1, 2, 3].map((daysAgo) => ownPoint(this.#random, 'power', 0, daysAgo))
     const points = allowed.flatMap((point) => [point, foreignPoint(this.#random, 'power', 1)])
-    const answers = await Promise.all(points.map((point) => whole.write('device', requestOf(point))))
+    const answers = await whole.writeAtOnce('device', points.map(requestOf))
     expect(
       answers.map(({ status }) => status),
       `history ${this.#seed}`,
     ).toEqual(points.map(({ isOwn }) => (isOwn ? 204 : 400)))
-    for (const point of allowed) await own.write('device', requestOf(point))
+    await own.writeAtOnce('device', allowed.map(requestOf))
   }
 
   async #writeSpoilers(): Promise<void> {

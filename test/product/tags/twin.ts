@@ -1,5 +1,6 @@
 /** One of the two servers of a history. It may have several nodes: the first takes the writes, and the last answers the reads. */
 
+import { vi } from 'vitest'
 import { tokenAdminOf } from '../../../src/daemon/auth/token-admin.js'
 import type { AllowedTag, Engine, EngineOptions } from '../../../src/engine/index.js'
 import type { Scanner } from '../../../src/engine/query/scan.js'
@@ -93,6 +94,23 @@ export class Twin {
     const answer = await send(this.#servers[0], client, request)
     await this.nodes.replicate?.()
     return answer
+  }
+
+  /** The engine gets these writes in one turn of the event loop, so that it may join them. */
+  async writeAtOnce(client: Client, requests: readonly Request[]): Promise<Answer[]> {
+    const { engine } = this.first
+    const write = engine.write.bind(engine)
+    const allArrived = Promise.withResolvers<void>()
+    let arrivedCount = 0
+    const spy = vi.spyOn(engine, 'write').mockImplementation(async (request) => {
+      if (++arrivedCount === requests.length) allArrived.resolve()
+      await allArrived.promise
+      return write(request)
+    })
+    const sent = requests.map((request) => send(this.#servers[0], client, request))
+    const answers = await Promise.all(sent).finally(() => spy.mockRestore())
+    await this.nodes.replicate?.()
+    return answers
   }
 
   /** Makes the change between the planning and the first read of storage, or else at the end. */
