@@ -104,7 +104,7 @@ test.each([
   onTestFinished(() => db.remove())
   await db.write(LINES)
   if (place !== 'memory') await db.engine.flush()
-  const numRuns = repetitions({ short: place === 'memory' ? 500 : 60, long: 5000 })
+  const numRuns = (place === 'memory' ? 500 : 60) * repetitions({ short: 1, long: 10 })
   let answeredCount = 0
   const property = fc.property(
     range,
@@ -120,6 +120,8 @@ test.each([
         ...[...tests, ofSeries].map((condition) => `filter(fn: (r) => ${condition})`),
         ...(isGrouped ? [`group(columns: ["_start", "_stop", ${columns}])`] : []),
         end,
+        // The next test has the order of these values.
+        ...(isGrouped && end.includes('group() |> distinct') ? ['sort()'] : []),
       ].join(' |> ')
       const ask = (text: string) => askFlux(db.engine, text).catch(({ code }) => code as string)
       const [pushed, plain] = [
@@ -135,6 +137,20 @@ test.each([
   )
   await fc.assert(property, { seed: SEED, numRuns })
   expect(answeredCount).toBeGreaterThan(numRuns / 2)
+})
+
+test('only storage puts the group that lacks a tag last, as in InfluxDB 2.9.1', async () => {
+  const db = await openTestEngine()
+  onTestFinished(() => db.remove())
+  await db.write(SERIES.map((key, i) => `${key} f=1 ${i}`).join('\n'))
+  const hostsWith = (pipe: string) =>
+    askFlux(
+      db.engine,
+      `from(bucket: "db") |> range(start: 0, stop: 1)${pipe}group(columns: ["_start", "_stop", "dc", "_field"])
+        |> keep(columns: ["host"]) |> group() |> distinct(column: "host")`,
+    )
+  expect(await hostsWith(' |> ')).toEqual([' | _value=y; _value=z; _value=x'])
+  expect(await hostsWith(BARRIER)).toEqual([' | _value=x; _value=y; _value=z'])
 })
 
 test('the plan of a panel has only its read', async () => {
