@@ -21,6 +21,8 @@ export function isOff(raw: unknown): boolean {
 const AUTH_WAY = 'authentication is http.auth-enabled (HYPERBYTE_HTTP_AUTH_ENABLED)'
 const TLS_WAY =
   'TLS is http.https-enabled (HYPERBYTE_HTTP_HTTPS_ENABLED) with http.https-certificate, and cluster.secret between nodes'
+const ALWAYS_EXPIRES =
+  'is false, but this server always drops expired points; remove it, and give the policies DURATION INF to keep their points'
 
 /** Words in the name of a setting, and how to get that protection here. */
 const WAYS: readonly (readonly [words: RegExp, way: string])[] = [
@@ -44,6 +46,7 @@ function refusalByName(name: string): string | null {
 
 /** For a variable that begins with `HYPERBYTE` and sets no option. Returns why the server refuses it, or null. */
 export function refusalOfVariable(name: string, raw: string): string | null {
+  if (/^HYPERBYTE(DB)?_+RETENTION_+ENABLED$/.test(name)) return raw !== '' && isOff(raw) ? ALWAYS_EXPIRES : null
   // Commands have variables such as HYPERBYTE_PASSWORD, and Kubernetes makes some from the names of services. None is a switch.
   const isAsking = name.startsWith('HYPERBYTEDB__') ? !isOff(raw) : isOn(raw) && !/_(PASSWORD|TOKEN)$/.test(name)
   return isAsking ? refusalByName(name) : null
@@ -68,9 +71,7 @@ export function refusalOfInfluxKey(key: string, raw: unknown, values: ConfigValu
         ? 'is false, but this server always has its HTTP API; remove it, and limit who reaches the API with http.bind-address'
         : null
     case 'retention.enabled':
-      return isOff(raw)
-        ? 'is false, but this server always drops expired points; remove it, and give the policies DURATION INF to keep their points'
-        : null
+      return isOff(raw) ? ALWAYS_EXPIRES : null
     case 'tls.ciphers':
       return values['http.https-enabled'] && String(raw) !== ''
         ? 'cannot be applied, and the server would accept other ciphers too; remove it. tls.min-version = "tls1.3" allows only the ciphers of TLS 1.3'

@@ -43,6 +43,14 @@ test.each([
   expect(() => load({ [name]: raw })).toThrow(new RegExp(`${name} asks for a protection .*${way}`))
 })
 
+test.each(['HYPERBYTE_RETENTION_ENABLED', 'HYPERBYTEDB__RETENTION__ENABLED'])(
+  '%s=false stops the start, because points would still expire',
+  (name) => {
+    expect(() => load({ [name]: 'false' })).toThrow(`${name} is false, but this server always drops expired points`)
+    for (const raw of ['true', '']) expect(() => load({ [name]: raw })).not.toThrow()
+  },
+)
+
 test('variables that ask for no protection do not stop the start', () => {
   const environment = {
     HYPERBYTEDB__SERVER__TLS_ENABLED: 'false',
