@@ -7,7 +7,7 @@
  * Its spans say when the records were logged. A new span begins wherever the wall clock may have jumped, so the times within a span ascend.
  */
 
-import { type LogPosition, later, type RedoNote, type Run } from '../../../engine/index.js'
+import { earlier, type LogPosition, later, type RedoNote, type Run } from '../../../engine/index.js'
 import type { History } from '../history.js'
 import type { SetOrigin } from '../made-order.js'
 
@@ -85,7 +85,9 @@ export function startAt(chain: Chain, { id: set, timeNs, position: { run, sequen
     ),
   )
   const runs = chain.runs.slice(chain.runs.findIndex(({ id }) => id === run))
-  const spans = [{ after, fromNs: timeNs, toNs: later(first.toNs, timeNs), isJump: false }, ...rest]
+  // The idle original of a copy may have taken the set after the copy's records. That must not move the end of the chain.
+  const toNs = after < chain.last && rest.length === 0 ? first.toNs : later(first.toNs, timeNs)
+  const spans = [{ after, fromNs: earlier(timeNs, toNs), toNs, isJump: false }, ...rest]
   return { ...chain, set, after, runs, spans }
 }
 

@@ -18,6 +18,12 @@ test('a restore never takes a wrong timeline, and succeeds wherever the manual p
   expect(findings.promisedCount).toBeGreaterThan(findings.restoreCount / 5)
 })
 
+test('a prune that starts the chain of a copy at a later set of its idle original makes no new timeline', () => {
+  const findings: Findings = { faults: [], restoreCount: 0, promisedCount: 0 }
+  checkModelHistory(288_238, findings)
+  expect(findings.faults).toEqual([])
+})
+
 test.each(Object.keys(RULES) as (keyof typeof RULES)[])('some history needs the rule %s', (name) => {
   const rule = vi.spyOn(RULES, name).mockReturnValue(false)
   onTestFinished(() => rule.mockRestore())
