@@ -11,6 +11,7 @@ import { seedsFrom } from '../support/seed.js'
 import { ask, call, type KillRule, LOGINS, MoveSite } from './move-site.js'
 
 const DAY_S = 86_400
+const SHORT_DAYS = 12
 const ADMIN = LOGINS.source
 const STEPS = [
   'step=begin',
@@ -84,7 +85,7 @@ class Clients {
       () => this.#dropShard(random.fraction()),
       statement(`REPAIR ${policy}.${measurement} SET v = v * 2 WHERE ${before}`),
       statement(`REPAIR other.${measurement} CAST n AS float`),
-      statement(`ALTER RETENTION POLICY ${policy} ON db DURATION ${random.pick(['12d', 'INF'])}`),
+      statement(`ALTER RETENTION POLICY ${policy} ON db DURATION ${random.pick([`${SHORT_DAYS}d`, 'INF'])}`),
       statement(`ALTER RETENTION POLICY other ON db SHARD DURATION ${random.pick(['7d', '10d'])}`),
       statement(
         'DROP RETENTION POLICY other ON db; CREATE RETENTION POLICY other ON db DURATION INF REPLICATION 1 SAME BUCKET',
@@ -156,12 +157,24 @@ async function takesWrites(url: string): Promise<boolean> {
   return (await call(`${url}/write?db=live`, ADMIN, { method: 'POST', body: 'probe v=1 1' })).status === 204
 }
 
-async function answersOf(url: string): Promise<unknown[]> {
-  const policies = ['raw', 'other', 'raw_1h']
+/**
+ * The source stops its expiry at the pause, and the target begins its own afterwards. So a policy that was shortened just before has
+ * overdue points only on the source. Returns, for a policy, a condition for the times that it keeps.
+ */
+async function readKeptTimes(url: string): Promise<(policy: string) => string> {
+  const policies = JSON.stringify(await ask(url, ADMIN, 'SHOW RETENTION POLICIES'))
+  const today = Math.floor(Date.now() / 1000 / DAY_S)
+  const dayCountOf = (policy: string) => (policies.includes(`"${policy}","${SHORT_DAYS * 24}h`) ? SHORT_DAYS - 1 : 40)
+  return (policy) => `time >= ${(today - dayCountOf(policy)) * DAY_S}s`
+}
+
+async function answersOf(url: string, kept: (policy: string) => string): Promise<unknown[]> {
   const texts = [
-    ...policies.flatMap((policy) => MEASUREMENTS.map((name) => `SELECT * FROM ${policy}."${name}" GROUP BY *`)),
-    'SELECT * FROM /daily/',
-    'SELECT sum(v), count(v) FROM /.*/ WHERE time > now() - 40d GROUP BY time(1d) fill(none)',
+    ...['raw', 'other', 'raw_1h'].flatMap((policy) =>
+      MEASUREMENTS.map((name) => `SELECT * FROM ${policy}."${name}" WHERE ${kept(policy)} GROUP BY *`),
+    ),
+    `SELECT * FROM /daily/ WHERE ${kept('raw')}`,
+    `SELECT sum(v), count(v) FROM /.*/ WHERE ${kept('raw')} GROUP BY time(1d) fill(none)`,
     'SHOW USERS',
     'SHOW DATABASES',
     'SHOW CONTINUOUS QUERIES',
@@ -227,7 +240,8 @@ test.each(seedsFrom(1, repetitions({ short: 4, long: 100 })))('history %i', asyn
   expect(new Set(clients.points).difference(new Set(times!.map(Number)))).toEqual(new Set())
   for (const login of [...clients.users.map((name) => `${name}:long-enough`), ...clients.tokens])
     expect(JSON.stringify(await ask(target, login, 'SELECT count(v) FROM live', 'live'))).toContain('"count"')
-  expect(await answersOf(target)).toEqual(await answersOf(source))
+  const kept = await readKeptTimes(source)
+  expect(await answersOf(target, kept)).toEqual(await answersOf(source, kept))
   expect(await takesWrites(target)).toBe(true)
   for (let node = 1; node <= nodeCount; node++) expect(await takesWrites(site.urlOf('source', node))).toBe(false)
 })

@@ -19,7 +19,7 @@ export type KillRule = (request: string, moment: 'before' | 'after') => boolean
 export const LOGINS = { source: 'ops:old-password', target: 'builder:new-password' }
 
 const AUTH = { HYPERBYTE_HTTP_AUTH_ENABLED: 'true' }
-const SOURCE = { ...AUTH, HYPERBYTE_DATA_LOG_KEEP_SIZE: '1g', HYPERBYTE_RETENTION_CHECK_INTERVAL: '1s' }
+const SOURCE = { ...AUTH, HYPERBYTE_DATA_LOG_KEEP_SIZE: '1g' }
 
 export class MoveSite {
   readonly #directory: string
@@ -77,8 +77,7 @@ export class MoveSite {
   }
 
   async #start(side: Side): Promise<void> {
-    // The target keeps expired points, so that it can be compared with a source that has stopped its expiry.
-    const target = { ...AUTH, ...this.#database.environment, HYPERBYTE_RETENTION_ENABLED: 'false' }
+    const target = { ...AUTH, ...this.#database.environment }
     const args = ['--data-dir', path.join(this.#directory, side)]
     this.#served.set(side, await serveBin(args, { environment: side === 'source' ? SOURCE : target }))
   }
