@@ -4,7 +4,7 @@ import type { Scene } from '../../examples/scene.js'
 
 export default {
   async setUp(box) {
-    await box.run('HYPERBYTE_RETENTION_CHECK_INTERVAL=1s hyperbyte serve')
+    await box.run('hyperbyte serve')
     await writeSample(box)
     await box.rows('', 'CREATE ROLLUP ON telegraf.autogen EVERY 1h DURATION INF')
     await box.rows('', 'ALTER RETENTION POLICY autogen ON telegraf DURATION 30d')
