@@ -132,7 +132,7 @@ function linesOf(rows: readonly Row[], decimals: number): readonly string[] {
 
 test('a table is read right in every dialect, or refused with the flag that decides', async () => {
   let refusedCount = 0
-  const runs = repetitions({ short: 40, long: 120 })
+  const runs = repetitions({ short: 400, long: 1200 })
   await fc.assert(
     fc.property(fc.array(ROW, { minLength: 2, maxLength: 12 }), DIALECT, async (random, dialect) => {
       // A text that the code page lacks is left out.
