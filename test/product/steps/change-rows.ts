@@ -7,6 +7,7 @@ import { Database, type Deletion } from '../model/database.js'
 import { fitQuestion } from '../model/fit-question.js'
 import { afterSeam } from '../model/fit-to-rollup.js'
 import type { Question } from '../model/question.js'
+import type { Point } from '../model/table.js'
 import { SECOND, shardGroupStart } from '../model/times.js'
 import { VIEW_POLICY, type View } from '../model/view.js'
 import { printLine, printSelect, printWhere } from '../print-statement.js'
@@ -124,7 +125,7 @@ export async function createView(run: Run, view: View, isTargetShort = false): P
   const isShortened =
     isTargetShort && db.isWhole && db.views.length === 0 && view.question.policy !== VIEW_POLICY && !hasViewRows(db)
   if (isShortened) await keepFor('10w')
-  await run.createView(view)
+  await createOverOldFields(run, view)
   if (isShortened) await run.eventually(() => keepFor('INF'))
   const states = (await run.say('SHOW MATERIALIZED VIEWS')).get('db')!
   const frozen = states.find(({ name }) => name === view.name)!['frozen_before'] as string | undefined
@@ -133,6 +134,27 @@ export async function createView(run: Run, view: View, isTargetShort = false): P
   db.createView(view, frozen && mayFreeze ? BigInt(Date.parse(frozen)) * 1_000_000n : undefined)
   await settleViews(run)
   return true
+}
+
+const OLD_FIELD = /\."?([^."]+)"? has points that this view does not compute: the field (\w+) at (\S+);/
+
+/** A new view refuses old results with a field that has expired from its source. This deletes them, as the error advises. */
+async function createOverOldFields(run: Run, view: View): Promise<void> {
+  try {
+    await run.createView(view)
+  } catch (error) {
+    const [, measurement, field, text] = OLD_FIELD.exec((error as Error).message) ?? []
+    if (field === undefined) throw error
+    const time = BigInt(Date.parse(text)) * 1_000_000n
+    const [source, target] = [view.question.policy, VIEW_POLICY].map((policy) =>
+      run.model.db.table(policy, measurement),
+    )
+    const hasField = ({ fields }: Point) => field in fields
+    if (source.points.some(hasField) || !target.points.some((row) => row.time === time && hasField(row))) throw error
+    await run.say(`DELETE FROM ${VIEW_POLICY}."${measurement}" WHERE time = ${time}`)
+    target.delete((row) => row.time === time)
+    await createOverOldFields(run, view)
+  }
 }
 
 /** Its points stay, so they must be known. */
