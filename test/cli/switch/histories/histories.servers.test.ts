@@ -74,6 +74,7 @@ needs('InfluxDB 2').test.each(SEEDS)(
     const switched = await peer.serve([...SWITCH, ...(narrowed.length > 0 ? ['--accept', 'losses'] : [])])
     expect(await history.readPoints(switched)).toEqual(points)
 
+    history.isSwitched = true
     for (const bucket of history.buckets) await history.write(switched, bucket)
     await peer.start()
     await peer.succeed([
@@ -142,6 +143,7 @@ store-enabled = false
     const switched = await peer.serve([...SWITCH, '--config', 'influxdb/influxdb.conf'])
     expect([await read(switched), await history.tryRights(switched)]).toEqual([content, rights])
 
+    history.isSwitched = true
     for (let count = 0; count < 5; count++) await history.changePoints(switched)
     await peer.start()
     for (const name of history.databases) await run(peer.url, `DROP DATABASE ${quoteName(name)}`)

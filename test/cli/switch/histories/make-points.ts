@@ -15,6 +15,8 @@ export interface PointRules {
   readonly hasUnsigned: boolean
   /** The field `mixed` changes its type between the first two days, and otherwise only between weeks. */
   readonly hasDailyShards: boolean
+  /** A switch joins daily shards if no field has several types. So later points lack `mixed` on those days. */
+  readonly isSwitched: boolean
 }
 
 export function makeLines(random: Random, rules: PointRules): string {
@@ -26,7 +28,7 @@ export function makeTime(random: Random, day: number): bigint {
   return DAYS[day].startNs + BigInt(random.below(12)) * (DAY_NS / 12n) + BigInt(random.below(2))
 }
 
-function makeLine(random: Random, { hasUnsigned, hasDailyShards }: PointRules): string {
+function makeLine(random: Random, { hasUnsigned, hasDailyShards, isSwitched }: PointRules): string {
   const day = random.below(DAYS.length)
   const float = `${random.below(2000) - 1000}.${1 + random.below(9)}`
   const integer = `${random.pick([0n, -7n, 2n ** 63n - 1n, -(2n ** 63n), 2n ** 53n + 1n])}i`
@@ -36,7 +38,9 @@ function makeLine(random: Random, { hasUnsigned, hasDailyShards }: PointRules): 
     `i\\ n\\,t=${integer}`,
     `größe=${string}`,
     `b=${random.chance(0.5)}`,
-    `mixed=${[float, hasDailyShards ? string : float, integer][day]}`,
+    isSwitched && hasDailyShards && day < 2
+      ? `later=${float}`
+      : `mixed=${[float, hasDailyShards ? string : float, integer][day]}`,
     ...(hasUnsigned ? [`u=${random.pick([0n, 2n ** 64n - 1n])}u`] : []),
   ]
   const tags = random

@@ -20,6 +20,7 @@ interface Policy {
 }
 
 export class Version1History {
+  isSwitched = false
   readonly #random: Random
   readonly #users: Login[] = []
   #policies: Policy[] = []
@@ -126,8 +127,11 @@ export class Version1History {
   }
 
   async #write(url: string, policy: Policy, more = ''): Promise<void> {
-    const lines = more + makeLines(this.#random, { hasUnsigned: false, ...policy })
-    expect(await send(url, ADMIN, '/write', { db: policy.db, rp: policy.rp }, lines)).toEqual({ status: 204, text: '' })
+    const lines = more + makeLines(this.#random, { hasUnsigned: false, isSwitched: this.isSwitched, ...policy })
+    expect(await send(url, ADMIN, '/write', { db: policy.db, rp: policy.rp }, lines), JSON.stringify(policy)).toEqual({
+      status: 204,
+      text: '',
+    })
   }
 
   async #addDatabase(url: string): Promise<void> {

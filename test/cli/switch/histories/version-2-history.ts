@@ -29,6 +29,7 @@ interface Token {
 }
 
 export class Version2History {
+  isSwitched = false
   readonly buckets: Bucket[] = []
   readonly tokens: Token[] = [{ name: 'operator', value: SETUP.token, isActive: true }]
   readonly orgIds: string[] = []
@@ -69,7 +70,11 @@ export class Version2History {
   }
 
   async write(url: string, bucket: Bucket): Promise<void> {
-    const lines = makeLines(this.#random, { hasUnsigned: true, hasDailyShards: bucket.hasDailyShards === true })
+    const lines = makeLines(this.#random, {
+      hasUnsigned: true,
+      isSwitched: this.isSwitched,
+      hasDailyShards: bucket.hasDailyShards === true,
+    })
     await call(url, 'POST', `/api/v2/write?orgID=${bucket.orgID}&bucket=${bucket.id}`, lines)
     bucket.isWritten = true
   }
