@@ -9,7 +9,7 @@ import { startCluster, startInProcess, startProcess } from './sites.js'
 
 const RELEASE = process.env['HYPERBYTE_RELEASED_BIN']
 /** Each of these has once found a fault, in the program or in the model. */
-const KEPT_SEEDS = RELEASE === undefined ? [7006, 270_147] : [8102, 8160, 8477]
+const KEPT_SEEDS = RELEASE === undefined ? [7006, 270_147, 280_576, 280_709] : [8102, 8160, 8477]
 
 describe.each([
   ['in this process', startInProcess, countOf('REPOSITORIES', { short: 5, long: 500 })],

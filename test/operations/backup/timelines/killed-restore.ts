@@ -46,13 +46,14 @@ export async function followKilledRestore(lab: Lab, random: Random, place: KillP
   const [firstSet, firstMode, existed] = [await takeSet(), random.pick(MODES), random.below(3) > 0]
   if (existed) await lab.ask(server, `CREATE DATABASE ${DATABASE}`).then(() => write('temp v=-1 0'))
   mkdirSync(lab.pathOf('notes'))
-  let [requestsLeft, isKilled, isCreated] = [random.below(REQUEST_COUNT), false, false]
+  let [requestsLeft, isKilled, isCreated, isWritten] = [random.below(REQUEST_COUNT), false, false, false]
   proxy.before = async (request) => {
     if (!isKilled && requestsLeft-- === 0) {
       isKilled = true
       lab.copy('notes', 'notes.killed')
     }
     if (!isKilled) isCreated ||= request.includes('CREATE+DATABASE') && (firstMode === 'replace' || !existed)
+    if (!isKilled) isWritten ||= request.startsWith('POST /write')
     // The pauses of a killed restore lapse.
     return isKilled && !request.startsWith('DELETE /api/v1/write-pauses') ? 400 : undefined
   }
@@ -84,7 +85,10 @@ export async function followKilledRestore(lab: Lab, random: Random, place: KillP
   }
   // A restore that had not begun to change the target takes the newest set again.
   const sets = continues ? [firstSet, ...(isCreated ? [] : [set])] : [set]
-  expect(sets.map(resultOf), message).toContainEqual(after)
+  const allowed = sets.map(resultOf)
+  // A merge does not repeat the rows that it has written, so a later value of a client stays.
+  if (continues && isWritten && mode === 'merge') allowed.push(new Map([...resultOf(firstSet), ...before]))
+  expect(allowed, message).toContainEqual(after)
   return 0
 }
 

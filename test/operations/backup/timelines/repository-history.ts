@@ -313,7 +313,9 @@ function ancestryOf(line: ModelLine): ModelLine[] {
 
 /** The past that a server has inherited. A snapshot carries its WAL, so a descendant can archive an ancestor that had no backup. */
 function inheritedPoints({ source }: ModelLine, step: number): Points[] {
-  if (source === null || step >= source.step) return []
+  if (source === null) return []
+  // While the ancestor has written nothing since the snapshot, both have the same past.
+  if (step >= source.step) return source.line.states.get(step) === source.points ? [source.points] : []
   return source.line.states.has(step) ? [source.line.states.get(step)!] : inheritedPoints(source.line, step)
 }
 
