@@ -113,8 +113,8 @@ needs('InfluxDB 1.12').describe('generated questions', () => {
   async function judge(database: string, { epoch, isChange }: Question, texts: readonly string[]): Promise<Verdict> {
     let verdict: Verdict = { kind: 'identical' }
     if (isChange) await servers.clearScratch()
-    for (const text of texts) {
-      const next = await servers.judge({ database, epoch, text })
+    for (const [at, text] of texts.entries()) {
+      const next = await servers.judge({ database, epoch, text }, texts.slice(0, at))
       if (next.kind === 'differs' || next.kind === 'panic') return next
       if (next.kind !== 'identical') verdict = next
     }

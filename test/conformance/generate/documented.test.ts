@@ -48,6 +48,13 @@ test.each<[rule: string, text: string, influxd: Answer, ours: Answer, other: Ans
     rows('[[1,2]]'),
     rows('[[1,3]]'),
   ],
+  [
+    'a DELETE of two policies',
+    'DELETE FROM m, p.m',
+    error('mixed retention policies not supported'),
+    error('all measurements of a DELETE must name the same retention policy'),
+    NO_ROWS,
+  ],
   ['rows of a subquery by time', IN_SUBQUERY, rows('[[5,1],[3,2]]'), rows('[[3,2],[5,1]]'), rows('[[3,1],[5,2]]')],
   [
     'a row of a subquery in two parts, each with the tag',
@@ -137,6 +144,13 @@ test.each<[rule: string, text: string, influxd: Answer, ours: Answer, other: Ans
 ])('%s is forgiven, and nothing beside it', (_, text, influxd, ours, other) => {
   expect(isDocumented({ text, influxd, ours })).toBe(true)
   expect(isDocumented({ text, influxd, ours: other })).toBe(false)
+})
+
+test('a further tag key of InfluxDB is forgiven only after a delete', () => {
+  const asked = { text: 'SHOW TAG KEYS', influxd: keys('a', 'b'), ours: keys('b') }
+  expect(isDocumented(asked)).toBe(false)
+  expect(isDocumented({ ...asked, before: ["DROP SERIES WHERE a != ''"] })).toBe(true)
+  expect(isDocumented({ ...asked, ours: keys('c'), before: ['DELETE FROM m'] })).toBe(false)
 })
 
 const BY_MINUTE = 'FROM m GROUP BY time(1m)'

@@ -13,6 +13,8 @@ interface Asked {
   readonly text: string
   readonly influxd: Answer
   readonly ours: Answer
+  /** The earlier statements of the same question. */
+  readonly before?: readonly string[]
 }
 
 type Rule = (asked: Asked) => boolean
@@ -48,6 +50,17 @@ const listsDeletedTags: Rule = ({ text, influxd, ours }) => {
     theirs.some((series, i) => headOf(series) !== headOf(all[i])) &&
     theirs.every((series, i) => isSameBut(series, all[i]))
   )
+}
+
+/** SHOW TAG KEYS still has such a tag. */
+const listsDeletedKeys: Rule = ({ text, influxd, ours, before = [] }) => {
+  if (text !== 'SHOW TAG KEYS' || !before.some((each) => /^(DROP SERIES|DELETE)\b/.test(each))) return false
+  const keysOf = ({ body }: Answer) =>
+    seriesOf(body)
+      .map(tableOf)
+      .flatMap(({ name, rows }) => rows.map((row) => `${name} ${row}`))
+  const [theirs, own] = [influxd, ours].map(keysOf)
+  return theirs.length > own.length && theirs.filter((key) => own.includes(key)).join('\n') === own.join('\n')
 }
 
 /** Tags and columns that `other` lacks do not count if they are empty. Only rows of the same time may change places. */
@@ -301,6 +314,10 @@ const countsOneShard: Rule = ({ influxd, ours }) => {
   return counts[0] < counts[1] && withoutCount(influxd) === withoutCount(ours)
 }
 
+/** The error of an INTO says how many points it has written. */
+const countsWrittenPoints: Rule = ({ text, influxd, ours }) =>
+  /\bINTO\b/.test(text) && influxd.body === ours.body.replace(/; the copy is incomplete: [^"]*/, '')
+
 /** An error prints a float with at least three decimals. */
 const padsDecimals: Rule = ({ influxd, ours }) =>
   ours.body.includes('"error"') && withThreeDecimals(influxd.body) === withThreeDecimals(ours.body)
@@ -311,11 +328,22 @@ const ignoresFieldEquality: Rule = ({ text, influxd, ours }) =>
   !ours.body.includes('"error"') &&
   !/ [<>]=? /.test(text.replace(/\btime [<>]=? /g, ''))
 
+/** The errors of both servers, for a cause that we word differently. */
+const REWORDED = [
+  ['mixed retention policies not supported', 'all measurements of a DELETE must name the same retention policy'],
+  ['Expression too complex for metaquery', 'Expression too complex for metaquery'],
+]
+
+const hasOtherWords: Rule = ({ influxd, ours }) =>
+  REWORDED.some(([theirs, own]) => influxd.body.includes(`"error":"${theirs}`) && ours.body.includes(`"error":"${own}`))
+
 const RULES: readonly Rule[] = [
   ignoresFieldEquality,
+  hasOtherWords,
   padsDecimals,
   listsDeletedSeries,
   listsDeletedTags,
+  listsDeletedKeys,
   ordersSubqueryByTime,
   splitsSubqueryRow,
   mixesIntegrals,
@@ -328,6 +356,7 @@ const RULES: readonly Rule[] = [
   fillsTexts,
   readsReversedRange,
   countsOneShard,
+  countsWrittenPoints,
 ]
 
 const ties: Mark = { kind: 'ties', reason: 'left open by influxd' }

@@ -32,13 +32,15 @@ export function generateShow(random: Random, shape: DataShape): Phrase {
   const mayCount = isOneShard(shape)
   const head = random.chance(0.85) || !mayCount ? random.pick(USUAL) : random.pick(Object.keys(CLAUSES))
   const measurement = random.pick(shape.measurements)
+  // With a time, influxd takes a tag for a field if another measurement has a field of that name.
+  const mayHaveTime = head !== 'SHOW SERIES' || !shape.traits.includes('clash')
   const has = (name: Clause, chance: number): boolean => CLAUSES[head].includes(name) && random.chance(chance)
   return group([
     head,
     clause(' FROM ', has('from', 0.5) ? measurementSources(random, shape, measurement) : []),
     has('with-key', 0.95) ? keyFilter(random, measurement) : '',
     optional(has('with-measurement', 0.35) ? measurementFilter(random, measurement) : null),
-    clause(' WHERE ', has('where', 0.45) ? conditions(random, measurement) : [], ' AND '),
+    clause(' WHERE ', has('where', 0.45) ? conditions(random, measurement, mayHaveTime) : [], ' AND '),
     optional(has('group', 0.2) ? ' GROUP BY *' : null),
     optional(has('limit', 0.25) ? ` LIMIT ${random.below(4)}` : null),
     optional(has('limit', 0.15) ? ` OFFSET ${random.below(3)}` : null),
@@ -62,11 +64,11 @@ function measurementFilter(random: Random, { name }: MeasurementShape): string {
   return ` WITH MEASUREMENT = ${identifier(random, name)}`
 }
 
-function conditions(random: Random, measurement: MeasurementShape): Phrase[] {
+function conditions(random: Random, measurement: MeasurementShape, mayHaveTime: boolean): Phrase[] {
   const found: Phrase[] = [
     random.chance(0.2) ? generateCondition(random, measurement) : tagCondition(random, measurement),
   ]
   // influxd looks at whole shards here, so bounds are further from the data than a shard is long.
   if (random.chance(0.15)) found.push(random.pick(['time > 1500000000s', 'time <= 1700000000s', 'time > 1700000000s']))
-  return found
+  return mayHaveTime ? found : found.slice(0, 1)
 }

@@ -82,7 +82,7 @@ export class Servers {
     return names
   }
 
-  async judge(request: Request): Promise<Verdict> {
+  async judge(request: Request, before: readonly string[] = []): Promise<Verdict> {
     const answers = await Promise.all([this.#influxd, this.#ours].map((server) => query(server, request)))
     const [influxd, actual] = answers.map(withoutShardNumber)
     if (influxd.body.includes('[panic:')) return { kind: 'panic' }
@@ -92,7 +92,7 @@ export class Servers {
     const marks = openOrders(request.text)
     if (marks.length > 0 && compareAnswers(influxd, actual, marks) === null) return { kind: 'order' }
     const { text } = request
-    if (isDocumented({ text, influxd: withExceptions(influxd), ours: actual })) return { kind: 'documented' }
+    if (isDocumented({ text, influxd: withExceptions(influxd), ours: actual, before })) return { kind: 'documented' }
     return { kind: 'differs', difference }
   }
 
