@@ -29,10 +29,12 @@ export class Guest {
   }
 
   /** With `isClockSlow`, each instruction takes a nanosecond of the guest's time. So the timeouts of a cluster hold on any host. */
-  boot({ isClockSlow = false } = {}) {
+  boot({ isClockSlow = false, processor = 'Haswell-noTSX' } = {}) {
     const share = (tag, folder) => `local,mount_tag=${tag},path=${folder},security_model=none,multidevs=remap`
     const args = [
-      '-accel tcg,thread=single,tb-size=2048 -cpu Nehalem -m 6144 -nic none -display none -monitor none'.split(' '),
+      `-accel tcg,thread=single,tb-size=2048 -cpu ${processor} -m 6144 -nic none -display none -monitor none`.split(
+        ' ',
+      ),
       '-serial file:console.log -drive file=disk.img,format=raw,if=virtio -device virtio-rng-pci'.split(' '),
       isClockSlow ? ['-icount', 'shift=0'] : [],
       ['-kernel', '../system/vmlinuz', '-initrd', '../system/initrd.img', '-append', KERNEL_FLAGS],

@@ -24,6 +24,13 @@ export const SCENARIOS = {
     }
   },
 
+  async processor(guest) {
+    make('package')
+    make('released', buildRelease(LAST_RELEASE))
+    guest.boot({ processor: 'Nehalem' })
+    await guest.run('refuse_processor')
+  },
+
   async switch(guest) {
     make('package')
     guest.boot()

@@ -5,12 +5,17 @@
  */
 
 import { createRequire } from 'node:module'
+import { requireProcessor } from './require-processor.js'
 
 const require = createRequire(import.meta.url)
+let library: typeof import('@duckdb/node-api') | undefined
 let bindings: typeof import('@duckdb/node-bindings') | undefined
 
+/** Throws `unsupported` on a processor that is too old. */
 export function duckdbLibrary(): typeof import('@duckdb/node-api') {
-  return require('@duckdb/node-api') as typeof import('@duckdb/node-api')
+  if (library === undefined) requireProcessor()
+  library ??= require('@duckdb/node-api') as typeof import('@duckdb/node-api')
+  return library
 }
 
 /** The lower layer of the library, which gives access to vectors as bytes. */

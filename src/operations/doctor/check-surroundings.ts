@@ -3,11 +3,13 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { HttpClient } from '../../client/http-client.js'
+import { duckdbLibrary, HyperbyteError } from '../../engine/index.js'
 import { type Finding, fail, ok, warn } from './finding.js'
 
 export async function checkNativeModules(): Promise<Finding> {
   try {
-    const [{ DuckDBInstance, version }] = await Promise.all([import('@duckdb/node-api'), import('level')])
+    await import('level')
+    const { DuckDBInstance, version } = duckdbLibrary()
     const instance = await DuckDBInstance.create(':memory:')
     try {
       const connection = await instance.connect()
@@ -19,7 +21,8 @@ export async function checkNativeModules(): Promise<Finding> {
     return ok('native modules', `DuckDB ${version()} and LevelDB load`)
   } catch (error) {
     const reason = (error as Error).message.split('\n')[0]
-    return fail('native modules', reason, 'install again on this machine: npm install -g hyperbyte')
+    const hint = error instanceof HyperbyteError ? error.hint : undefined
+    return fail('native modules', reason, hint ?? 'install again on this machine: npm install -g hyperbyte')
   }
 }
 
