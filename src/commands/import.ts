@@ -117,7 +117,7 @@ EXIT CODES
       helpGroup: TABLE,
       helpValue: 'ZONE',
       summary:
-        'Time zone of times without one, such as Europe/Zurich or -08:00 [default: UTC on a machine in UTC; elsewhere the import asks].',
+        'Time zone of times without one, such as Europe/Zurich or -08:00. Without it, such times stop the import.',
     }),
     'repeated-hour': Flags.option({ options: REPEATED_HOURS })({
       helpGroup: TABLE,

@@ -188,7 +188,7 @@ const CASES: readonly Case[] = [
 test.each(CASES)('$what', async ({ files, flags = '', fill = ['', ''], points }) => {
   const made = files()
   const place = await open(made)
-  const stop = await place.run(`${Object.keys(made)[0]} ${flags}`)
+  const stop = await (fill[0].includes('ZONE') ? place.runOnce : place.run)(`${Object.keys(made)[0]} ${flags}`)
   expect(stop.exit, stop.stderr).toBe(2)
   expect(await place.points()).toEqual([])
   const { exit, stderr } = await place.follow(stop.hint.replace(...fill))

@@ -91,13 +91,17 @@ test.each([
   expect(await place.points()).toEqual(pointsOf('m', ...fields))
 })
 
-test('times without a zone stop the import on a machine that is not in UTC', async () => {
-  vi.stubEnv('TZ', 'Europe/London')
+test.each([
+  ['Europe/London', /--timezone Europe\/London {3}# or UTC$/],
+  ['UTC', /--timezone ZONE {3}# or UTC$/],
+])('times without a zone stop the import on a machine in %s', async (zone, answers) => {
+  vi.stubEnv('TZ', zone)
   const place = await open({ 'm.csv': 'time,v\n2025-05-01 09:00,1.5\n', 'zoned.csv': hourly('v', '1.5') })
-  const { exit, hint } = await place.run('m.csv')
+  const { exit, hint } = await place.runOnce('m.csv')
   expect({ exit, points: await place.points() }).toEqual({ exit: 2, points: [] })
-  expect(hint).toMatch(/--timezone Europe\/London {3}# or UTC$/)
-  expect([(await place.follow(hint)).exit, (await place.run('zoned.csv -m m')).exit]).toEqual([0, 0])
+  expect(hint).toMatch(answers)
+  const inLondon = await place.follow(hint.replace('ZONE', 'Europe/London'))
+  expect([inLondon.exit, (await place.runOnce('zoned.csv -m m')).exit]).toEqual([0, 0])
   expect(await place.points()).toEqual(pointsOf('m', 'v=1.5'))
 })
 

@@ -15,6 +15,7 @@ import Import from '../../../src/commands/import.js'
 import { typesIn } from '../../../src/operations/transfer/table/open-tables.js'
 import { openServerFor, type TestServer } from '../../daemon/http/open-test-server.js'
 import { openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
+import { ZONE_QUESTION } from '../../operations/transfer/table/read-tables.js'
 import { splitShellWords } from '../../support/split-shell-words.js'
 
 export type Files = Readonly<Record<string, string | Buffer | Promise<Buffer>>>
@@ -31,6 +32,8 @@ export interface ImportPlace {
   readonly folder: string
   /** `words`: what follows `hyperbyte import`, without server and database. */
   run(words: string): Promise<Outcome>
+  /** As `run`, but leaves the question for a zone open. `run` and `follow` answer it with UTC. */
+  runOnce(words: string): Promise<Outcome>
   /** Runs the command of a hint. */
   follow(hint: string): Promise<Outcome>
   /** All points of the database as sorted line protocol. */
@@ -68,10 +71,17 @@ export function serveImports(): (files: Files) => Promise<ImportPlace> {
       mkdirSync(dirname(join(folder, name)), { recursive: true })
       writeFileSync(join(folder, name), await content)
     }
+    const argsOf = (words: string) => ['-H', url(), '-d', database, ...splitShellWords(words)]
+    const runOnce = (args: readonly string[]) => runCommand(Import, ['import'], args, folder)
+    const runInUtc = async (args: readonly string[]) => {
+      const outcome = await runOnce(args)
+      return outcome.stderr.includes(ZONE_QUESTION) ? await runOnce([...args, '--timezone', 'UTC']) : outcome
+    }
     return {
       folder,
-      run: (words) => runCommand(Import, ['import'], ['-H', url(), '-d', database, ...splitShellWords(words)], folder),
-      follow: (hint) => runCommand(Import, ['import'], splitShellWords(hint.replace(/ {3}#.*/, '')).slice(2), folder),
+      run: (words) => runInUtc(argsOf(words)),
+      runOnce: (words) => runOnce(argsOf(words)),
+      follow: (hint) => runInUtc(splitShellWords(hint.replace(/ {3}#.*/, '')).slice(2)),
       points: () => pointsIn(client, database),
     }
   }

@@ -46,9 +46,9 @@ async function warningsOf(texts: readonly string[], wishes: TableWishes = {}): P
 }
 
 test('one remark about several files is one line', async () => {
-  const text = 'time,v\n2024-01-01 12:00:00,1\n'
+  const text = 'time,v,\n2024-01-01T12:00:00Z,1,2\n'
   expect(await warningsOf([text, text, text])).toEqual([
-    expect.stringMatching(/^0\.csv and 2 more: times without a zone are read as UTC/),
+    expect.stringMatching(/^0\.csv and 2 more: a column has values and no name/),
   ])
 })
 

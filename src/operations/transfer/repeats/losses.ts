@@ -8,20 +8,10 @@ import { isValid, type PointColumns } from '../../../engine/index.js'
 import { TableFault } from '../table/cell.js'
 import type { ReadingWishes } from '../table/open-tables.js'
 import type { PointTable } from '../table/point-table.js'
-import { offsetsOf, repeatedClocksOf } from '../table/values/local-clock.js'
+import { offsetsOf } from '../table/values/local-clock.js'
 import { parseStart } from '../table/values/read-time.js'
 import type { SortedRow } from './row-sorter.js'
 import { areFewForTag, isIdentifierName, TAG_VALUES_MAX } from './tag-candidates.js'
-
-/** One zone for each rule by which clocks go back. */
-const ZONES = [
-  'Europe/Berlin',
-  'Europe/London',
-  'Europe/Athens',
-  'America/New_York',
-  'Australia/Sydney',
-  'America/Santiago',
-]
 
 const KEEP = '--duplicates keep'
 export const LAST = '--duplicates last'
@@ -33,8 +23,6 @@ export class Losses {
   readonly #texts = new Map<string, Set<string>>()
   /** Number of a field → the rows that change its value. */
   readonly #changes = new Map<number, number>()
-  /** The zones whose clocks show all repeated times twice. */
-  #zones: { readonly name: string; readonly isTwice: (localNs: bigint) => boolean }[]
   #first: SortedRow | null = null
   #count = 0
   #lostCount = 0
@@ -42,8 +30,6 @@ export class Losses {
   constructor(tables: readonly PointTable[], wishes: ReadingWishes) {
     this.#tables = tables
     this.#wishes = wishes
-    const isZoneOpen = wishes.time.zone === '' && tables.some(({ isLocal }) => isLocal)
-    this.#zones = isZoneOpen ? ZONES.map((name) => ({ name, isTwice: repeatedClocksOf(name) })) : []
   }
 
   /** Call it for all rows, to learn which columns may be tags. */
@@ -61,7 +47,6 @@ export class Losses {
   add(row: SortedRow, changed: readonly number[]): void {
     this.#first ??= row
     this.#count++
-    this.#zones = this.#zones.filter(({ isTwice }) => isTwice(row.ns))
     for (const field of changed) this.#changes.set(field, (this.#changes.get(field) ?? 0) + 1)
     if (changed.length > 0 && !this.#tables[row.file].isDataFile) this.#lostCount++
   }
@@ -116,9 +101,7 @@ export class Losses {
     const tags = labels.filter(({ time, size }) => time === null && areFewForTag(size, rowCount))
     const chosen = tags.slice(0, tags[0]?.count >= this.#lostCount ? 1 : 3).map(({ column }) => column)
     const tagList = quoteForShell([...this.#wishes.roles.tags, ...chosen].join(','))
-    const [zone] = this.#zones
     const ways: (readonly [string, string] | false)[] = [
-      zone !== undefined && ['--timezone ZONE', `keeps them apart if clocks went back then, as in ${zone.name}`],
       clock !== undefined && [
         `--timestamp-column ${quoteForShell(`${times[0]},${clock.column}`)}`,
         'adds the time of day',

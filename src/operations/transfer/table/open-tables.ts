@@ -25,7 +25,7 @@ import { JsonSource } from './sources/json-source.js'
 import { SheetSource } from './sources/sheet-source.js'
 import { isShellOutput, ShellSource } from './sources/shell-source.js'
 import { TextTable } from './text-table.js'
-import { type TimeWishes, UTC_ASSUMED } from './values/decide-time.js'
+import type { TimeWishes } from './values/decide-time.js'
 import { markTestOf } from './values/missing-marks.js'
 
 export const TABLE_FORMATS = ['csv', 'jsonl', 'parquet', 'xlsx'] as const
@@ -107,17 +107,14 @@ export async function openTables(
   return tables
 }
 
-/** A logger's clock usually shows local time. Only on a machine in UTC do both readings agree. */
+/** A logger's clock usually shows local time, and the zone of this machine says nothing about it. */
 function requireZone(tables: readonly PointTable[]): void {
-  const table = tables.find(({ remarks }) => remarks.includes(UTC_ASSUMED))
-  const year = new Date().getFullYear()
-  if (table === undefined || [0, 6].every((month) => new Date(year, month).getTimezoneOffset() === 0)) return
-  const answers = [new Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'ZONE', 'UTC'].map(
-    (zone) => `--timezone ${zone}`,
-  )
+  const table = tables.find(({ isLocal }) => isLocal)
+  if (table === undefined) return
+  const own = new Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC'
   throw new TableFault(
-    `${table.path}: its times have no zone, and this machine is not in UTC; add ${answers.join(' or ')}`,
-    { answers },
+    `${table.path}: its times have no zone; name the zone of the clock that wrote them, such as --timezone Europe/Zurich or --timezone UTC`,
+    { answers: [`--timezone ${own === 'UTC' ? 'ZONE' : own}`, '--timezone UTC'] },
   )
 }
 
@@ -183,6 +180,8 @@ async function openTable(
     const isDataFile = note?.skipped !== undefined
     return new ParquetTable({
       ...common,
+      // Our own files have UTC, although their type for nanoseconds has no zone.
+      explain: isForeignParquet ? explain : (heading) => ({ ...explain(heading), zone: 'UTC' }),
       partitions,
       isDataFile,
       measurementColumn: note?.measurementColumn,

@@ -26,7 +26,11 @@ export interface ReadTables {
   readonly rows: readonly Record<string, unknown>[]
   readonly refused: readonly string[]
   readonly warnings: readonly string[]
+  /** Whether the import has asked for a zone. */
+  readonly needsZone: boolean
 }
+
+export const ZONE_QUESTION = 'its times have no zone;'
 
 const NOW_MS = Date.UTC(2026, 0, 1)
 
@@ -81,10 +85,16 @@ export async function readTables(
   }
 }
 
+/** Answers the question for a zone with UTC. */
 export async function readPaths(paths: readonly string[], wishes: ReadingWishes): Promise<ReadTables> {
   const { signal } = new AbortController()
   const files = paths.map((path) => ({ path, format: formatOfFile(path) as 'csv' }))
-  const tables = await openTables(files, wishes, null, signal)
+  let needsZone = false
+  const tables = await openTables(files, wishes, null, signal).catch((error) => {
+    if (!error.message.includes(ZONE_QUESTION)) throw error
+    needsZone = true
+    return openTables(files, { ...wishes, time: { ...wishes.time, zone: 'UTC' } }, null, signal)
+  })
   const lines: string[] = []
   const rows: Record<string, unknown>[] = []
   const refused: string[] = []
@@ -98,7 +108,7 @@ export async function readPaths(paths: readonly string[], wishes: ReadingWishes)
     warnings.push(...table.remarks, ...table.warnings)
     table.close()
   }
-  return { lines: lines.sort(), rows, refused, warnings }
+  return { lines: lines.sort(), rows, refused, warnings, needsZone }
 }
 
 function rowsOf({ rowCount, timestamps, fields }: PointColumns): Record<string, unknown>[] {

@@ -10,17 +10,16 @@ test('seconds among milliseconds are refused, and their rows named', async () =>
   expect((await readTables({ 'm.csv': text }, { unit: 'ms' })).lines).toHaveLength(4)
 })
 
-test('a time without a zone is read as UTC, which is said once', async () => {
-  const remark = 'times without a zone are read as UTC; --timezone Europe/Zurich reads them as local times'
-  const warnings = async (time: string, zone = '') =>
-    (await readTables({ 'm.csv': `time,v\n${time},1\n` }, { zone })).warnings
-  expect(await warnings('2024-01-01 12:00:00')).toEqual([remark])
-  expect(await warnings('13.01.2024 12:00')).toEqual([remark])
-  expect(await warnings('2024-01-01 12:00:00', 'Europe/Zurich')).toEqual([])
-  expect(await warnings('2024-01-01T12:00:00Z')).toEqual([])
-  expect(await warnings('13.01.2024 12:00 +01:00')).toEqual([])
-  expect(await warnings('2024-01-01')).toEqual([])
-  expect(await warnings('1700000000')).toEqual([])
+test('only a time of day without a zone needs one', async () => {
+  const needsZone = async (time: string, zone = '') =>
+    (await readTables({ 'm.csv': `time,v\n${time},1\n` }, { zone })).needsZone
+  expect(await needsZone('2024-01-01 12:00:00')).toBe(true)
+  expect(await needsZone('13.01.2024 12:00')).toBe(true)
+  expect(await needsZone('2024-01-01 12:00:00', 'Europe/Zurich')).toBe(false)
+  expect(await needsZone('2024-01-01T12:00:00Z')).toBe(false)
+  expect(await needsZone('13.01.2024 12:00 +01:00')).toBe(false)
+  expect(await needsZone('2024-01-01')).toBe(false)
+  expect(await needsZone('1700000000')).toBe(false)
 })
 
 /** Clocks of one day → minutes since the clock showed 01:00, in the order of the rows. */

@@ -12,7 +12,7 @@ import { type DecidedField, LostCells } from '../make-points.js'
 import type { ColumnFate, PointTable, RowBatch } from '../point-table.js'
 import type { RowLayout } from '../row-layout.js'
 import { TableColumns, type TableColumnsOptions } from '../table-columns.js'
-import { TimeProfile, type TimeWishes, UTC_ASSUMED } from '../values/decide-time.js'
+import { TimeProfile, type TimeWishes } from '../values/decide-time.js'
 import { LocalClock } from '../values/local-clock.js'
 import { type IsMark, isUsualMark } from '../values/missing-marks.js'
 import { isNoValue } from '../values/read-number.js'
@@ -150,7 +150,6 @@ export class ParquetTable implements PointTable {
     }
     this.#format = profile.decide(times.map(({ name }) => name).join(' and '), wishes, others)
     this.isLocal = profile.isLocal && this.#zone === ''
-    if (this.isLocal) this.remarks.push(UTC_ASSUMED)
   }
 
   async #surveyFields(fields: FieldSurvey): Promise<void> {

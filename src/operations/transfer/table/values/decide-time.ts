@@ -35,6 +35,7 @@ export interface TimeWishes {
 
 const NUMBER = /^\s*[-+]?\d+(?:[.,]\d*)?\s*$/
 
+/** Only `influx write` says this, because `import` stops at such times. */
 export const UTC_ASSUMED = 'times without a zone are read as UTC; --timezone Europe/Zurich reads them as local times'
 
 /** Dates of digits only, by their length. Some of them are also likely times since 1970. */

@@ -124,9 +124,3 @@ export class LocalClock {
 function distance(a: bigint, b: bigint): bigint {
   return a < b ? b - a : a - b
 }
-
-/** Tells whether the clocks of the zone show this local time twice. */
-export function repeatedClocksOf(zone: string): (localNs: bigint) => boolean {
-  const offsetAt = offsetsOf(zone)
-  return (localNs) => momentsAt(localNs, offsetAt).moments.length === 2
-}
