@@ -21,8 +21,8 @@ import { Witness } from './disk/witness.js'
 import { makeDirectory } from './domain/disk/make-directory.js'
 import { makePrivateDirectory } from './domain/disk/private-directory.js'
 import { HyperbyteError } from './domain/errors.js'
+import { duckdbLibrary } from './duckdb/duckdb-library.js'
 import { openDuckdbs } from './duckdb/open-duckdbs.js'
-import { requireProcessor } from './duckdb/require-processor.js'
 import type { Engine } from './engine.js'
 import { isLevelError, translateLevelError } from './leveldb/open-leveldb.js'
 import { LocalEngine } from './local-engine.js'
@@ -52,8 +52,8 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
     const text = `${dataDir} belongs to a node of a cluster: start it with --cluster, and use --host in other commands; hyperbyte cluster forget makes it a single node`
     throw new HyperbyteError('conflict', text, { hint: 'start the node with the same --cluster address as before' })
   }
-  // Before any change, so that the last release can still open the directory.
-  requireProcessor()
+  // If DuckDB cannot load, nothing has changed yet, and the last release still opens the directory.
+  duckdbLibrary()
   checkWritable(dataDir)
   await makePrivateDirectory(dataDir)
   await makeDirectory(dataFolderOf(dataDir))

@@ -13,8 +13,10 @@ let bindings: typeof import('@duckdb/node-bindings') | undefined
 
 /** Throws `unsupported` on a processor that is too old. */
 export function duckdbLibrary(): typeof import('@duckdb/node-api') {
-  if (library === undefined) requireProcessor()
-  library ??= require('@duckdb/node-api') as typeof import('@duckdb/node-api')
+  if (library === undefined) {
+    requireProcessor()
+    library = require('@duckdb/node-api') as typeof import('@duckdb/node-api')
+  }
   return library
 }
 
