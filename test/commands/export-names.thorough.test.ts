@@ -39,7 +39,8 @@ test.each(['line', 'csv', 'jsonl', 'parquet', 'xlsx'])(
     const files = [...filesBelow(out)]
     expect(new Set(files.map((name) => name.normalize().toLowerCase())).size).toBe(files.length)
     const policy = readdirSync(out).find((name) => name.startsWith('autogen~'))!
-    await runInProcess(Import, path.join(out, policy), '-H', url, '-d', format, '--rp', 'autogen', '--create-database')
+    const flags = ['--rp', 'autogen', '--create-database', ...(format === 'xlsx' ? ['--timezone', 'UTC'] : [])]
+    await runInProcess(Import, path.join(out, policy), '-H', url, '-d', format, ...flags)
     expect(await db.ask(`SELECT v FROM ${format}.autogen././`)).toEqual(await db.ask('SELECT v FROM /./'))
   },
 )

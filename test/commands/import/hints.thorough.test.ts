@@ -94,6 +94,7 @@ const CASES: readonly Case[] = [
     what: 'a zone that does not exist',
     files: csv('time,v\n2025-05-01 10:00,1\n'),
     flags: '--timezone Zurich',
+    fill: ['--timezone ZONE', '--timezone Europe/Zurich'],
     points: [`m v=1i ${A}`],
   },
   { what: 'days since 1900', files: csv('time,v\n45778.3333333,1\n'), points: [`m v=1i ${A}`] },

@@ -91,15 +91,19 @@ test.each([
   expect(await place.points()).toEqual(pointsOf('m', ...fields))
 })
 
-test.each([
-  ['Europe/London', /--timezone Europe\/London {3}# or UTC$/],
-  ['UTC', /--timezone ZONE {3}# or UTC$/],
-])('times without a zone stop the import on a machine in %s', async (zone, answers) => {
+test.each(['BST', 'ast', 'CST', 'IST'])('--timezone %s is refused, because it has several meanings', async (zone) => {
+  const place = await open({ 'm.csv': 'time,v\n2025-05-01 09:00,1.5\n' })
+  const { exit, hint } = await place.runOnce(`m.csv --timezone ${zone}`)
+  expect({ exit, points: await place.points() }).toEqual({ exit: 2, points: [] })
+  expect(hint).toMatch(/--timezone ZONE$/)
+})
+
+test.each(['Europe/London', 'UTC'])('times without a zone stop the import on a machine in %s', async (zone) => {
   vi.stubEnv('TZ', zone)
   const place = await open({ 'm.csv': 'time,v\n2025-05-01 09:00,1.5\n', 'zoned.csv': hourly('v', '1.5') })
   const { exit, hint } = await place.runOnce('m.csv')
   expect({ exit, points: await place.points() }).toEqual({ exit: 2, points: [] })
-  expect(hint).toMatch(answers)
+  expect(hint).toMatch(/--timezone ZONE {3}# or UTC$/)
   const inLondon = await place.follow(hint.replace('ZONE', 'Europe/London'))
   expect([inLondon.exit, (await place.runOnce('zoned.csv -m m')).exit]).toEqual([0, 0])
   expect(await place.points()).toEqual(pointsOf('m', 'v=1.5'))

@@ -111,10 +111,9 @@ export async function openTables(
 function requireZone(tables: readonly PointTable[]): void {
   const table = tables.find(({ isLocal }) => isLocal)
   if (table === undefined) return
-  const own = new Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC'
   throw new TableFault(
     `${table.path}: its times have no zone; name the zone of the clock that wrote them, such as --timezone Europe/Zurich or --timezone UTC`,
-    { answers: [`--timezone ${own === 'UTC' ? 'ZONE' : own}`, '--timezone UTC'] },
+    { answers: ['--timezone ZONE', '--timezone UTC'] },
   )
 }
 

@@ -7,7 +7,7 @@ export function checkTimeZone(name: string): string {
   const zone = parseZone(name)
   if (zone !== null) return zone
   throw new TableFault(`there is no time zone ${name}; examples are Europe/Zurich, UTC and -08:00`, {
-    answers: ['--timezone Europe/Zurich'],
+    answers: ['--timezone ZONE'],
   })
 }
 

@@ -1,11 +1,14 @@
 /** Reads time zones as flags and headings write them. A zone is an IANA name, or an offset such as `-08:00`. Pure. */
 
 const OFFSET = /^(?:UTC|GMT)? ?([-+−]) ?(0?\d|1\d|2[0-3])(?::?([0-5]\d))?$/i
+/** `Intl` also takes Java's old abbreviations, where `BST` is Bangladesh. IANA has only these names of three letters. */
+const SHORT_NAME_OF_IANA = /^(?:UTC|UCT|GMT|[CEMW]ET|[EHM]ST|PRC|RO[CK])$/i
 
 /** null when the text is no zone. */
 export function parseZone(text: string): string | null {
   const [, sign, hours, minutes = '00'] = OFFSET.exec(text) ?? []
   if (sign !== undefined) return offsetZone((sign === '+' ? 1 : -1) * (Number(hours) * 60 + Number(minutes)))
+  if (text.length === 3 && !SHORT_NAME_OF_IANA.test(text)) return null
   try {
     return new Intl.DateTimeFormat('en-US', { timeZone: text }).resolvedOptions().timeZone
   } catch {
