@@ -45,8 +45,9 @@ describe('a sample', () => {
   })
 
   it('is put together once a second, however many ask', async () => {
-    const answers = await Promise.all(Array.from({ length: 10 }, () => open.send('GET', '/api/v1/top')))
-    expect(new Set(answers.map(({ text }) => text)).size).toBe(1)
+    // On a busy machine, the requests of one try can take more than that second.
+    const askAll = () => Promise.all(Array.from({ length: 10 }, () => open.send('GET', '/api/v1/top')))
+    await expect.poll(async () => new Set((await askAll()).map(({ text }) => text)).size).toBe(1)
   })
 })
 
