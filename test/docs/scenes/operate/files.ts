@@ -24,7 +24,7 @@ export default {
     await box.run('hyperbyte import -d telegraf --create-database ./telegraf')
     await expectSample(box)
     expect(await box.rows('telegraf', 'SELECT load FROM system')).toHaveLength(200)
-    await box.run('hyperbyte import -d sheets --create-database --tags host sheets/cpu.xlsx cpu.xlsx')
+    await box.run('hyperbyte import -d sheets --create-database --tags host --timezone UTC sheets/cpu.xlsx cpu.xlsx')
     expect(await box.rows('sheets', 'SELECT sum(usage), sum(mean) FROM cpu')).toEqual([
       ['1970-01-01T00:00:00Z', 165, 122.5],
     ])
