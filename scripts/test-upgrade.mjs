@@ -6,8 +6,8 @@ import path from 'node:path'
 import { buildRelease } from './build-release.mjs'
 import { prepare, ROOT } from './prepare.mjs'
 
-/** Release 0.8.0. */
-const RELEASE = 'a592d86e'
+/** Release 0.9.0. */
+const RELEASE = 'ec1af1f6'
 
 const bin = path.join(buildRelease(RELEASE), 'bin', 'run.js')
 prepare()

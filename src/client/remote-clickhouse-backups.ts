@@ -18,8 +18,6 @@ export function remoteTableBackups(client: HttpClient): TableBackups {
         place,
         base: base ?? '',
         bytes_per_second: String(bytesPerSecond),
-        // A server of 0.8.0 requires this once shards were added.
-        format: '3',
       })
       for await (const text of linesOf(client.readApi(`${PATH}?${search}`, 'POST'))) {
         const line = toCamelNames(JSON.parse(text)) as Line

@@ -146,7 +146,7 @@ export class ShardAdoption {
     const { id, replica, client, condition, appliedIndex, members, log } = this.#parts
     const { logEnd } = replica
     const least = await positionsOf(replica, id, members())
-    const offer = await client.askShards(peer, { least, wanted, readsPacked: true })
+    const offer = await client.askShards(peer, { least, wanted })
     const isCovered = !offer.isIncomplete && covers(offer.positions, least)
     const isRefill = wanted === null && this.isRefilling
     const isPartial = wanted !== null && !isCovered

@@ -26,26 +26,26 @@ async function openServerOf(version: string | null, respond = async (_path: stri
 
 test.each([
   ['0.1.0', false],
-  ['0.7.0', false],
-  ['0.8.0', true],
+  ['0.8.0', false],
+  ['0.9.0', true],
   ['0.10.0', true],
   ['1.0.0', true],
 ])('the routes of %s are known: %s', (version, isKnown) => {
   const check = expect(() => refuseOldVersion(version, 'host'))
   if (isKnown) check.not.toThrow()
-  else check.toThrow('needs 0.8.0 or newer')
+  else check.toThrow('needs 0.9.0 or newer')
 })
 
 test.each(['/api/v1/tokens', '/api/v2/tasks'])('an old server is refused at %s, and gets no change', async (path) => {
-  const { client, requests } = await openServerOf('0.7.0')
-  const refusal = { kind: 'conflict', message: `${client.name} runs HyperbyteDB 0.7.0, but this needs 0.8.0 or newer` }
+  const { client, requests } = await openServerOf('0.8.0')
+  const refusal = { kind: 'conflict', message: `${client.name} runs HyperbyteDB 0.8.0, but this needs 0.9.0 or newer` }
   await expect(client.postJson(path)).rejects.toMatchObject(refusal)
   await expect(client.getJson(path)).rejects.toMatchObject(refusal)
   expect(requests).toEqual(['GET /ping', `GET ${path}`])
 })
 
-test('a server of 0.8.0 is asked for its version at most once', async () => {
-  const { client, requests } = await openServerOf('0.8.0')
+test('a server of 0.9.0 is asked for its version at most once', async () => {
+  const { client, requests } = await openServerOf('0.9.0')
   for (const _ of [1, 2]) await client.postJson('/api/v1/compact')
   expect(requests).toEqual(['GET /ping', 'POST /api/v1/compact', 'POST /api/v1/compact'])
 })
@@ -64,10 +64,10 @@ test('an old server is read like InfluxDB, but a backfill refuses it', async () 
   onTestFinished(() => served.server.close().then(() => db.remove()))
   await db.write('m v=1 1')
   const headers = { 'content-type': 'application/x-www-form-urlencoded' }
-  const { client } = await openServerOf('0.7.0', async (path, body) =>
+  const { client } = await openServerOf('0.8.0', async (path, body) =>
     body === '' ? '{}' : (await served.send('POST', path, { headers, body })).text,
   )
   expect(await runStatement(client, 'SELECT v FROM m', { database: 'db' })).toMatchObject([{ name: 'm' }])
   const scope = { database: 'db', retentionPolicies: [], measurements: [], window: ALL_TIME, isEstimated: false }
-  await expect(planBackfill(client, scope)).rejects.toThrow('runs HyperbyteDB 0.7.0, but this needs 0.8.0 or newer')
+  await expect(planBackfill(client, scope)).rejects.toThrow('runs HyperbyteDB 0.8.0, but this needs 0.9.0 or newer')
 })

@@ -10,10 +10,10 @@ const ABOUT_RELEASES = [
   'docs/reference/tested-clients.md',
 ]
 /** The guards exclude a part of an address, such as `10.0.1.0`. */
-const OLD_RELEASE = /(?<![\d.])0\.[1-7]\.0(?!\.?\d)|\b(?:version|release|HyperbyteDB) 0\.[1-7]\b/gi
+const OLD_RELEASE = /(?<![\d.])0\.[1-8]\.0(?!\.?\d)|\b(?:version|release|HyperbyteDB) 0\.[1-8]\b/gi
 
 test.each(USER_PAGES.filter(({ page }) => !ABOUT_RELEASES.includes(page)))(
-  '$page names no release before 0.8.0',
+  '$page names no release before 0.9.0',
   ({ page }) => {
     expect(read(page).match(OLD_RELEASE)).toBeNull()
   },

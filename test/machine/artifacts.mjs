@@ -20,7 +20,7 @@ const INPUTS = {
 export function make(name, ...args) {
   const folder = path.join(FOLDER, name)
   const stamp = path.join(folder, 'stamp')
-  const hash = hashInputs(name)
+  const hash = hashInputs(name, args)
   if (fs.existsSync(stamp) && fs.readFileSync(stamp, 'utf8') === hash) return folder
   console.error(`preparing ${name} …`)
   // A killed mmdebstrap leaves the host's /dev, /proc and /sys mounted in its folder.
@@ -32,9 +32,9 @@ export function make(name, ...args) {
   return folder
 }
 
-function hashInputs(name) {
+function hashInputs(name, args) {
   const [recipe] = new RegExp(`^make_${name}\\(\\) .*?^}`, 'ms').exec(fs.readFileSync(RECIPES, 'utf8'))
-  const hash = createHash('sha256').update(process.version).update(recipe)
+  const hash = createHash('sha256').update(process.version).update(recipe).update(args.join())
   const add = (file) => {
     if (fs.statSync(file).isFile()) hash.update(fs.readFileSync(file))
     else for (const entry of fs.readdirSync(file).sort()) add(path.join(file, entry))

@@ -1,7 +1,7 @@
 # A processor without AVX2, on which DuckDB cannot load.
 
 refuse_processor() {
-  step 'the last release serves'
+  step 'a release that needs no AVX2 serves'
   dpkg --install $MADE/released/*.deb
   systemctl enable --quiet --now hyperbyte
   wait_for /ping

@@ -2,7 +2,9 @@
 import { buildRelease } from '../../scripts/build-release.mjs'
 import { make } from './artifacts.mjs'
 
-const LAST_RELEASE = 'a592d86e'
+const LAST_RELEASE = 'ec1af1f6'
+/** Release 0.8.0, the last one that runs without AVX2. */
+const RELEASE_WITHOUT_AVX2 = 'a592d86e'
 const POWER_CUTS = 5
 
 export const SCENARIOS = {
@@ -26,7 +28,7 @@ export const SCENARIOS = {
 
   async processor(guest) {
     make('package')
-    make('released', buildRelease(LAST_RELEASE))
+    make('released', buildRelease(RELEASE_WITHOUT_AVX2))
     guest.boot({ processor: 'Nehalem' })
     await guest.run('refuse_processor')
   },

@@ -18,9 +18,9 @@ export const PATH_PREFIX = '/cluster/v1'
 /** Versions the meaning of requests and Raft entries; see cluster-level.ts. */
 export const PROTOCOL_VERSION = 11
 /** The protocol of the oldest release from which a cluster upgrades node by node. */
-export const OLDEST_VERSION = 10
+export const OLDEST_VERSION = 11
 export const UPGRADE_ADVICE =
-  'a cluster of a release before 0.8.0 cannot be upgraded node by node: stop all nodes, and start them with the new version'
+  'a cluster of a release before 0.9.0 cannot be upgraded node by node: stop all nodes, and start them with the new version'
 
 /** A member and its last known address. Another node may listen there by now, so each request names its recipient. */
 export interface Peer {
@@ -94,8 +94,6 @@ export interface ShardRequest {
   readonly least: Positions
   /** Null requests all shards. */
   readonly wanted: readonly TableShard[] | null
-  /** Without it, a node of 0.8.0 would send its list in a form that this version does not read. */
-  readonly readsPacked: true
 }
 
 /** The files that the responder has pinned for the requester. The first download lists them as `ShardFiles`. */

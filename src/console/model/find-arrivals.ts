@@ -26,7 +26,7 @@ export function findArrivals(nodes: readonly NodeSample[], { policy, use, user }
   const accepted = nodes.flatMap(({ id, clients }) =>
     clients.flatMap((client) => {
       const written = client.policies.find(({ name }) => name === policy.name)?.pointCount ?? 0
-      // The other listeners, and nodes of 0.8.0, record no policy.
+      // The other listeners record no policy.
       const count = use === 'query' ? client.queryCount : client.policies.length > 0 ? written : client.pointCount
       // A Flux script names its bucket only in its text.
       const isThere = isRecorded(policy.database, client.database) || (use === 'query' && user !== null)

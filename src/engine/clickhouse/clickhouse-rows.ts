@@ -11,7 +11,7 @@ import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME } from '../domain/time-range.js'
 import type { Duckdb } from '../duckdb/duckdb.js'
 import { makePolicyId, policyIdsOf } from '../metadata/clickhouse-changes.js'
-import { FIRST_LEVEL, FREED_TYPES_LEVEL, type MetaCommand } from '../metadata/meta-state.js'
+import type { MetaCommand } from '../metadata/meta-state.js'
 import { allRowsOf, withFreedTypes } from '../metadata/row-removals.js'
 import type { ShardGroup } from '../metadata/shard-groups.js'
 import type { MetadataChanges } from '../mutations/metadata-changes.js'
@@ -133,8 +133,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
         removals.remove({ ...allRowsOf(database), retentionPolicy, measurement }),
       deleteRows: (each, everywhere) => {
         if (state.options.agreement === undefined) return removals.delete(each)
-        const canFree = (state.meta.level ?? FIRST_LEVEL) >= FREED_TYPES_LEVEL
-        return removals.remove(canFree ? withFreedTypes(everywhere()) : everywhere())
+        return removals.remove(withFreedTypes(everywhere()))
       },
       dropShard: async (id) => {
         const group = numberedGroupOf(state, Number(id))

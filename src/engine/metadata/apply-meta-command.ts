@@ -14,10 +14,10 @@ import {
   type GrantedPrivilege,
   hasAdmin,
   JWT_TOLERANCE_MS,
+  KEPT_NOTES_LEVEL,
   KEPT_RUNS_LEVEL,
   type MetaCommand,
   type MetaState,
-  RESTORING_LEVEL,
   type Subscription,
   type UserCommand,
 } from './meta-state.js'
@@ -92,7 +92,7 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
       break
     }
     case 'note-backup':
-      return { ...state, backups: withNote(state.backups ?? [], command.note, (state.level ?? 0) >= RESTORING_LEVEL) }
+      return { ...state, backups: withNote(state.backups ?? [], command.note, (state.level ?? 0) >= KEPT_NOTES_LEVEL) }
     case 'raise-level': {
       const { level = FIRST_LEVEL, instance = command.instance } = state
       return { ...state, level: Math.max(level, command.level), instance }

@@ -197,18 +197,10 @@ export type MoveCommand =
 export const FIRST_LEVEL = 3
 /** From this level on, the second of two equal changes is refused. A Raft log may still have changes from before. */
 export const AGREED_TYPES_LEVEL = 5
-/** From this level on, all nodes know `endsScopes` and `isLoggedOut`. */
-export const ENDED_ACCESS_LEVEL = 11
-/** From this level on, all nodes know `mark-restoring`, and keep the last backup note of each repository. */
-export const RESTORING_LEVEL = 11
-/** From this level on, all nodes on ClickHouse can forget the types of a measurement in some of its shard groups. */
-export const FREED_TYPES_LEVEL = 11
-/** From this level on, all nodes know tokens with a tag. */
-export const TAG_TOKENS_LEVEL = 11
-/** From this level on, a task keeps 100 runs instead of 10. */
+/** From this level on, the last backup note of each repository stays. A Raft log may still have notes from before. */
+export const KEPT_NOTES_LEVEL = 11
+/** From this level on, a task keeps 100 runs instead of 10. A Raft log may still have runs from before. */
 export const KEPT_RUNS_LEVEL = 11
-/** From this level on, all nodes obey the mark of a move. */
-export const MOVE_LEVEL = 11
 
 /** A JWT may be this much older than its user, because another machine's clock dates it. */
 export const JWT_TOLERANCE_MS = 300_000

@@ -44,7 +44,7 @@ export function withoutOwner(meta: MetaState, name: string): MetaState {
 }
 
 /** Whether the token may read or delete points of the database by its name. */
-export function hasScopeOn({ scopes }: Token, database: string): boolean {
+function hasScopeOn({ scopes }: Token, database: string): boolean {
   return (['read', 'tag_read', 'write'] as const).some((kind) => scopes.includes(`${kind}:${database}`))
 }
 

@@ -7,7 +7,7 @@ import { HyperbyteError } from '../domain/errors.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { Place } from '../metadata/buckets/bucket-state.js'
 import { closeViews } from '../metadata/close-views.js'
-import { type MetaState, MOVE_LEVEL, type MovePhase } from '../metadata/meta-state.js'
+import type { MetaState, MovePhase } from '../metadata/meta-state.js'
 import { mapDatabases, portableMetadata, requirePhase } from '../metadata/move-mark.js'
 import type { PauseStep } from '../ports/pause-step.js'
 import type { ViewStatus } from '../query/show/show-views.js'
@@ -83,11 +83,9 @@ export class Moves {
     return portableMetadata(closeViews({ ...state.meta, databases }, state.options.nowNs(), views()))
   }
 
-  /** Throws `conflict` in the wrong phase or while a node is away, and `unsupported`. */
+  /** Throws `conflict` in the wrong phase or while a node is away. */
   async take(step: MoveStep): Promise<void> {
     const { state, writer } = this.#parts
-    if (!state.hasLevel(MOVE_LEVEL))
-      throw new HyperbyteError('unsupported', 'a move needs all nodes of the cluster upgraded to this release')
     switch (step.kind) {
       case 'pause':
         return await this.#enter('paused', step)

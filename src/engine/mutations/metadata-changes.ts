@@ -27,7 +27,7 @@ import type { MetadataNote } from '../state/redo/redo-note.js'
 import { forgetDatabase, forgetSeries, takeTypeChanges } from '../state/stored-facts.js'
 import { NO_SERIES } from '../wal/series-keys.js'
 import { encodeRecord, type WalRecord } from '../wal/wal-record.js'
-import { checkLogout, checkTagTokens, planRevocations, withEndedScopes } from './end-access.js'
+import { planRevocations, withEndedScopes } from './end-access.js'
 import type { RowDeletions } from './row-deletions.js'
 import { SnapshotRoom } from './snapshot-room.js'
 import { startView } from './start-view.js'
@@ -159,10 +159,8 @@ export class MetadataChanges {
 
   /** Adds what only this engine knows, so that the command alone determines its result. */
   #complete(command: MetaCommand): MetaCommand {
-    if ('isLoggedOut' in command) checkLogout(this.#state)
-    if (command.kind === 'create-tokens' && hasTagTokens(command)) checkTagTokens(this.#state)
     if (command.kind === 'drop-database' && !this.isReplaced(command.name))
-      return withEndedScopes(this.#state, command.name)
+      return withEndedScopes(this.#state.meta, command.name)
     if (command.kind === 'create-view') return startView(this.#state, command)
     if (command.kind !== 'alter-retention-policy') return command
     const { database, policy } = command

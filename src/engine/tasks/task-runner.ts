@@ -1,6 +1,5 @@
 /** The engine's door to tasks. It loads Flux and the scheduler only when there is a task. */
 
-import { RESTORING_LEVEL } from '../metadata/meta-state.js'
 import type { Task, TaskRun } from '../metadata/tasks.js'
 import type { OptionChange } from './change-option.js'
 import type { OpenRun } from './open-runs.js'
@@ -43,7 +42,7 @@ export class TaskRunner {
     const { state, apply } = this.#parts
     // This node may lag, so only a single server can tell that nothing changes.
     if (state.options.agreement === undefined && !isRestoring && !state.database(database)?.isRestoring) return
-    if (state.hasLevel(RESTORING_LEVEL)) await apply({ kind: 'mark-restoring', database, isRestoring })
+    await apply({ kind: 'mark-restoring', database, isRestoring })
   }
 
   /** Resolves when the runs have started. The signal of the context ends them. */

@@ -21,8 +21,8 @@ const SENDER: Sender = {
   clock: 2n ** 60n,
   wallClockMs: 1_700_000_000_000,
   leader: 3,
-  version: 10,
-  level: 10,
+  version: 11,
+  level: 11,
 }
 
 const VIEW: ClusterNodeView = {
@@ -58,7 +58,7 @@ async function connect(changes: Partial<NodeRequests> = {}, secretOfListener = S
   const refused: string[] = []
   const heard: unknown[] = []
   const requests: NodeRequests = {
-    level: 10,
+    level: 11,
     greet: (sender, to) => void heard.push({ sender, to }),
     takeMessages: async (_from, messages) => {
       heard.push(...messages)
@@ -230,13 +230,12 @@ async function refusalOf(address: string, path: string, versions: Readonly<Recor
 
 test('a node speaks the protocol of the last release, and tells other nodes how to upgrade', async () => {
   const { heard, refused, address } = await connect()
-  // A node of 0.8.0 asks like this until it has the state of its cluster.
-  expect(await refusalOf(address, 'leave', { protocol: '4', version: '10' })).toBe('')
+  // A node of 0.9.0 asks like this until it has the state of its cluster.
   expect(await refusalOf(address, 'leave', { protocol: '10', version: '11' })).toBe('')
   heard.length = 0
   for (const [protocol, text] of [
     ['3', 'node by node: stop all nodes, and start them with the new version'],
-    ['9', 'node by node: stop all nodes, and start them with the new version'],
+    ['10', 'node by node: stop all nodes, and start them with the new version'],
     ['12', "supports the cluster's protocol up to version 11, the sending one uses 12"],
     ['none', 'run the same version of hyperbyte on both'],
   ]) {
@@ -248,15 +247,15 @@ test('a node speaks the protocol of the last release, and tells other nodes how 
 })
 
 test('a node that is too old for the level of the cluster is told what to do, also when it wants to join', async () => {
-  const { heard, refused, address } = await connect({ level: 11 })
+  const { heard, refused, address } = await connect({ level: 12 })
   for (const path of ['leave', 'join']) {
-    const reason = await refusalOf(address, path, { protocol: '10' })
+    const reason = await refusalOf(address, path, { protocol: '11' })
     expect(reason).toMatch('newer version of hyperbyte: start this node with the version that they have')
     expect(refused.pop()).toBe(reason)
   }
   expect(heard).toEqual([])
   // It knows the new version, but not yet that all others do.
-  expect(await refusalOf(address, 'leave', { protocol: '10', version: '11' })).toBe('')
+  expect(await refusalOf(address, 'leave', { protocol: '11', version: '12' })).toBe('')
 })
 
 test('nodes talk at each step of a change of the secret, and not across two steps', async () => {

@@ -4,7 +4,6 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { tokenAdminOf } from '../../../src/daemon/auth/token-admin.js'
 import type { Engine } from '../../../src/engine/index.js'
 import { applyMetaCommand } from '../../../src/engine/metadata/apply-meta-command.js'
-import { checkLogout, withEndedScopes } from '../../../src/engine/mutations/end-access.js'
 import { openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
 import { openServerFor, type TestServer } from '../http/open-test-server.js'
 
@@ -60,14 +59,10 @@ test('a restore that replaces a database keeps the scopes', async () => {
   expect(await reader.ask('replaced')).toBe(200)
 })
 
-test('a drop in an older Raft log keeps the scopes, and a cluster with an older node refuses by name', async () => {
+test('a drop in an older Raft log keeps the scopes', async () => {
   await createToken('old', ['read:kept'])
   const { meta } = db.engine.catalog
   expect(applyMetaCommand(meta, { kind: 'drop-database', name: 'kept' }).tokens).toBe(meta.tokens)
-  const state = { meta: { ...meta, level: 10 }, options: { agreement: {} } } as never
-  expect(() => withEndedScopes(state, 'kept')).toThrow(/upgraded, first revoke .*: old$/)
-  expect(withEndedScopes(state, 'other')).toEqual({ kind: 'drop-database', name: 'other' })
-  expect(() => checkLogout(state)).toThrow('until all nodes')
 })
 
 test.each(['DROP USER solo', 'REVOKE ALL PRIVILEGES FROM solo'])('%s is refused for the last admin', async (text) => {

@@ -280,15 +280,9 @@ test('the right to read ends with its database, and the tag stays', async () => 
   expect(db.engine.catalog.meta.tokens!.at(-1)).toMatchObject({ scopes: ['tag_append:brief'], tag: SITE_A })
 })
 
-test('a cluster takes the token only when all nodes know tags', async () => {
+test('each node of a cluster keeps the tag of a token', async () => {
   const members = await TestMembers.open(2)
   const order = { names: ['site-a'], scopes: BOTH, tag: SITE_A }
-  const raise = (level: number) => members.agreement(1).change({ kind: 'raise-level', level, instance: 'one' })
-  await raise(10)
-  await expect(tokenAdminOf(members.at(1).engine).create(order)).rejects.toThrow(
-    'until all nodes of the cluster are upgraded, a token cannot have a tag',
-  )
-  await raise(11)
   await tokenAdminOf(members.at(1).engine).create(order)
   await members.restart(2)
   expect(members.at(2).engine.catalog.meta.tokens).toMatchObject([{ tag: SITE_A }])

@@ -3,7 +3,7 @@ import { type BackupNote, withNote } from '../../../src/engine/metadata/backup-n
 
 const noteOf = (id: number, repository: string) => ({ id: String(id), repository, covers: 'all' }) as BackupNote
 
-test('nightly backups do not displace the note of a monthly disk, unless an older node must get the same notes', () => {
+test('nightly backups do not displace the note of a monthly disk, except in the replay of an older Raft log', () => {
   const nightly = Array.from({ length: 30 }, (_, day) => noteOf(day + 1, '/backup'))
   const idsWith = (keepsPlaces: boolean) =>
     nightly.reduce((notes, note) => withNote(notes, note, keepsPlaces), [noteOf(0, '/usb')]).map(({ id }) => Number(id))

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { readLevelDb } from '../../../src/engine/leveldb/read-leveldb.js'
 import { Registry } from '../../../src/engine/registry/registry.js'
 
-/** Release 0.8.0 knows these names, and 0.7.0 lacks `version-2`. A further one keeps a node from going back. */
+/** The last release knows these names. A further one keeps a node from going back. */
 const REQUIRED =
   'cold,views,rollups,timed-buckets,repairs,journals,segments,field-names,tasks,tokens,influxdb-2,version-2,metadata-parts'
 

@@ -35,8 +35,7 @@ export async function readEndMarks(store: BlobStore): Promise<EndMark[]> {
 
 export async function writeEndMarks(store: BlobStore, marks: readonly EndMark[]): Promise<void> {
   for (const mark of marks) {
-    // Release 0.8.0 needs the key `position`.
-    const stored = { ...mark, endNs: String(mark.endNs), position: null }
+    const stored = { ...mark, endNs: String(mark.endNs) }
     await store.write(FOLDER + mark.name, piecesOf(seal('ended', stored)))
   }
   await store.sync()

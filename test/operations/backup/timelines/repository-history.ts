@@ -268,8 +268,6 @@ export class RepositoryHistory {
     const line = `restore @${name} ${at} -d db --to-database ${database} --if-exists ${mode} --temp-dir .`
     const client = this.#clientOf(name, database, 'temp')
     const { result, acknowledged } = await besideClient(client, () => run(line))
-    // A cluster of the last release pauses writes only if all its nodes run.
-    if (this.#release !== undefined && this.#hasOutage && result.exit === 7) return 3
     if (mode === 'fail' && acknowledged.length === 0 && result.exit !== 0) return result.exit!
     const values = await ask(name, `SELECT v FROM ${database}..temp`)
     // The safety set has each point that a replace has dropped.
