@@ -90,7 +90,7 @@ export class SessionSettings {
   /** What RESET goes back to. Names are in lower case. */
   readonly #initial: ReadonlyMap<string, string>
   #values: Map<string, string>
-  /** In a transaction: the values after a ROLLBACK, and those after a COMMIT, which lack what SET LOCAL has set. */
+  /** The values after a ROLLBACK, and those after a COMMIT, which lack what SET LOCAL has set. Null until the transaction sets one. */
   #afterEnd: Record<'rollback' | 'commit', Map<string, string>> | null = null
 
   /** `given`: the settings of the startup message. */
@@ -108,6 +108,7 @@ export class SessionSettings {
       if (!this.#isKnown(name) && this.#values.size < COUNT_MAX) this.#values.set(name, '')
       this.set(name, value, false)
     }
+    this.endTransaction('commit')
     this.#initial = new Map(this.#values)
   }
 
@@ -135,9 +136,9 @@ export class SessionSettings {
       return isSame ? null : `${name} is always ${fixed} on this server`
     }
     this.#check(name, value)
-    if (isLocal && this.#afterEnd === null) return 'SET LOCAL can only be used in transaction blocks'
+    this.#afterEnd ??= { rollback: new Map(this.#values), commit: new Map(this.#values) }
     const next = value ?? this.#initial.get(name)
-    for (const values of [this.#values, isLocal ? undefined : this.#afterEnd?.commit]) {
+    for (const values of [this.#values, isLocal ? undefined : this.#afterEnd.commit]) {
       if (next === undefined) values?.delete(name)
       else values?.set(copyOf(name), copyOf(next))
     }
@@ -154,10 +155,6 @@ export class SessionSettings {
 
   resetAll(): void {
     for (const name of [...this.#values.keys()]) this.set(name, null, false)
-  }
-
-  beginTransaction(): void {
-    this.#afterEnd ??= { rollback: new Map(this.#values), commit: new Map(this.#values) }
   }
 
   endTransaction(outcome: 'commit' | 'rollback'): void {

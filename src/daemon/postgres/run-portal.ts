@@ -84,7 +84,7 @@ export class PortalRunner {
         })
       case 'declare': {
         const { select, name, isHeld, isBinary } = statement
-        if (!isHeld) this.#state.requireTransaction('DECLARE CURSOR')
+        if (!isHeld && !this.#state.isInBlock) this.#state.requireTransaction('DECLARE CURSOR')
         const prepared: Prepared = { ...portal.prepared, statement: { kind: 'select', select }, toldColumns: null }
         const declared = {
           ...portal,
@@ -110,7 +110,7 @@ export class PortalRunner {
     const { kind } = statement
     switch (kind) {
       case 'begin':
-        state.begin()
+        state.status = 'T'
         return 'BEGIN'
       case 'commit':
       case 'rollback': {
@@ -126,7 +126,11 @@ export class PortalRunner {
         state.leaveSavepoint(statement.name, kind)
         return kind === 'release' ? 'RELEASE' : 'ROLLBACK'
       case 'set': {
-        const message = state.settings.set(statement.name, statement.value, statement.isLocal)
+        const { name, value, isLocal } = statement
+        const isFutile = isLocal && !state.isInBlock
+        const message =
+          state.settings.set(name, value, isLocal) ??
+          (isFutile ? 'SET LOCAL can only be used in transaction blocks' : null)
         if (message !== null) writeReport(this.#wire.out, 'WARNING', { sqlState: SQL_STATE.warning, message })
         return 'SET'
       }

@@ -1,6 +1,7 @@
 /**
  * What a session keeps between messages: prepared statements, portals and its transaction. A transaction holds no snapshot, since each
  * statement sees the rows of its own moment. It only decides how long portals and settings live. All of it is bounded.
+ * Outside of BEGIN, one simple query is an implicit transaction, and so are the messages up to a Sync.
  */
 
 import type { SqlParameter } from '../../engine/index.js'
@@ -42,6 +43,8 @@ const KEPT_BYTES_MAX = 8 * 2 ** 20
 export class SessionState {
   /** As in ReadyForQuery: idle, in a transaction, or in one that has failed. */
   status: 'I' | 'T' | 'E' = 'I'
+  /** The current message is a simple query with more than one statement. */
+  hasSeveralStatements = false
   readonly statements = new Named<Prepared>('prepared statement', PREPARED_COUNT_MAX)
   readonly portals = new Named<Portal>('cursor', PORTAL_COUNT_MAX)
   readonly settings: SessionSettings
@@ -65,9 +68,15 @@ export class SessionState {
     await Promise.all(this.portals.entries().map(([name, portal]) => isMeant(portal) && this.closePortal(name)))
   }
 
-  begin(): void {
-    this.status = 'T'
-    this.settings.beginTransaction()
+  /** Whether other statements share the transaction of this one. SET LOCAL and cursors need that. */
+  get isInBlock(): boolean {
+    return this.status !== 'I' || this.hasSeveralStatements
+  }
+
+  /** After an error, an implicit transaction ends at once, and an explicit one waits for its ROLLBACK. */
+  async fail(): Promise<void> {
+    if (this.status === 'I') await this.end('rollback')
+    else this.status = 'E'
   }
 
   /** Also ends the implicit transaction of statements outside of BEGIN. */

@@ -83,7 +83,7 @@ export class Session {
       if (error instanceof FatalError) throw error
       if (this.#wire.isClosed) return
       writeReport(this.#wire.out, 'ERROR', reportError(error, this.#startup, this.#context))
-      if (this.#state.status === 'T') this.#state.status = 'E'
+      await this.#state.fail()
       this.#isSkipping = !isLast
       // A client that has sent Flush waits for the error.
       if (!isLast) await this.#wire.flush()
@@ -109,7 +109,9 @@ export class Session {
     const source = body.string()
     body.end()
     this.#state.statements.delete('')
-    for (const statement of parseStatements(source)) {
+    const statements = parseStatements(source)
+    this.#state.hasSeveralStatements = statements.length > 1
+    for (const statement of statements) {
       if (this.#wire.isClosed) return
       const prepared = { statement, byteCount: source.length, oids: [], toldColumns: null }
       const formats = statement.kind === 'fetch' ? this.#state.portals.get(statement.name).formats : []
@@ -202,6 +204,7 @@ export class Session {
 
   async #ready(): Promise<void> {
     const { out } = this.#wire
+    this.#state.hasSeveralStatements = false
     if (this.#state.status === 'I') await this.#state.end('commit')
     for (const [name, value] of this.#state.settings.reported()) {
       if (this.#reported.get(name) !== value) writeMessage(out, 'ParameterStatus', [name, value])

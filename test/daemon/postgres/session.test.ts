@@ -159,6 +159,27 @@ test('search_path chooses the policy, and a rollback or RESET takes a setting ba
   expect(await stateOf(client.query('SET ROLE other'))).toBe('0A000')
 })
 
+test('a message is one transaction, so it ends its SET LOCAL, and an error undoes its SET', async () => {
+  const client = await postgres.connect({ options: '-c hyperbyte.dialect=postgresql' })
+  const warnings: unknown[] = []
+  client.on('notice', ({ message }) => warnings.push(message))
+  const zoneAfter = async (text: string) => {
+    const results = [await client.query(`${text}; SHOW TimeZone`)].flat()
+    return [Object.values(results.at(-1)!.rows[0])[0], (await textRows(client, 'SHOW TimeZone'))[0][0]]
+  }
+  expect(await zoneAfter("SET LOCAL TIME ZONE 'Europe/Berlin'")).toEqual(['Europe/Berlin', 'UTC'])
+  expect(await zoneAfter("SELECT set_config('TimeZone', 'Europe/Berlin', true)")).toEqual(['Europe/Berlin', 'UTC'])
+  expect(await zoneAfter("SET LOCAL TIME ZONE 'Europe/Berlin'; COMMIT")).toEqual(['UTC', 'UTC'])
+  expect(await zoneAfter("SET TIME ZONE 'Europe/Berlin'; BEGIN; ROLLBACK")).toEqual(['UTC', 'UTC'])
+  expect(await stateOf(client.query("SET TIME ZONE 'Europe/Berlin'; SELECT 1 / 0"))).toBe('22012')
+  expect(await zoneAfter('DECLARE c CURSOR FOR SELECT 1; FETCH c')).toEqual(['UTC', 'UTC'])
+  expect(await stateOf(client.query("SET TIME ZONE 'Asia/Tokyo'; COMMIT; RESET ALL; SELECT 1 / 0"))).toBe('22012')
+  expect(warnings).toEqual([])
+  await client.query("SET LOCAL TIME ZONE 'Europe/Berlin'")
+  expect(await zoneAfter('SELECT 1')).toEqual(['Asia/Tokyo', 'Asia/Tokyo'])
+  expect(warnings).toEqual(['SET LOCAL can only be used in transaction blocks'])
+})
+
 test('SET knows consistency and the settings of drivers, and refuses other names', async () => {
   const client = await postgres.connect()
   await client.query("SET consistency = 'quorum'; SET lock_timeout = 0; SET my.own = 1; FROM cpu")
