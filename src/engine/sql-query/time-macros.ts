@@ -23,14 +23,22 @@ function inUtc(name: string, ...otherForms: string[]): string {
   return `${name}${forms.join(', ')}`
 }
 
+const LOCAL_TIME = 'timezone(zone, t)'
+const LOCAL_START = `system.main.time_bucket(a, ${LOCAL_TIME})`
+const START = `timezone(zone, ${LOCAL_START})`
+
 /**
- * Buckets of whole days or months are computed on the local clock. DuckDB's own function takes 2.5 times as long. It also puts points
- * into the wrong day where midnight repeats, and can miss midnight in a zone whose offset has changed since 2000.
+ * Buckets follow the local clock, as those of InfluxQL's `tz()`. DuckDB's own function counts hours from a fixed moment, so its buckets
+ * are an hour off in summer. It also puts points into the wrong day where midnight repeats.
+ *
+ * A local time that repeats converts to its second occurrence, which suits a day. Within the first one, a start is found by counting
+ * back from `t`. A bucket of more than an hour has both, and begins right after the local time before them.
  */
 const BUCKET_IN_ZONE = `(a, t TIMESTAMPTZ, zone VARCHAR) AS CASE
-  WHEN hour(a::INTERVAL) = 0 AND minute(a::INTERVAL) = 0 AND microsecond(a::INTERVAL) = 0
-  THEN timezone(zone, system.main.time_bucket(a, timezone(zone, t)))
-  ELSE system.main.time_bucket(a, t, zone) END`
+  WHEN hour(a::INTERVAL) = 0 AND minute(a::INTERVAL) = 0 AND microsecond(a::INTERVAL) = 0 THEN ${START}
+  WHEN ${START} > t THEN make_timestamptz(epoch_us(t) - epoch_us(${LOCAL_TIME}) + epoch_us(${LOCAL_START}))
+  WHEN a::INTERVAL <= INTERVAL 1 HOUR THEN ${START}
+  ELSE least(${START}, make_timestamptz(epoch_us(timezone(zone, ${LOCAL_START} - INTERVAL 1 MICROSECOND)) + 1)) END`
 
 export const TIME_MACROS: readonly string[] = [
   ...['now', 'get_current_timestamp', 'transaction_timestamp'].map((name) => `${name}() AS ${NOW}`),

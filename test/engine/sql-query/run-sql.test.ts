@@ -127,6 +127,25 @@ test('every type of DuckDB has a type of PostgreSQL, in a run and in a descripti
   expect((await db.engine.sql.describe(request)).columns).toEqual(result.columns)
 })
 
+test.each([
+  ['Europe/Berlin', '2023-03-25', '2023-10-28'],
+  ['America/Havana', '2023-03-11', '2023-11-04'],
+  ['Asia/Kathmandu', '2023-07-01', '2023-11-01'],
+])('buckets of hours follow the clock of %s, as those of InfluxQL', async (zone, ...days) => {
+  await db.ask('DROP DATABASE zones; CREATE DATABASE zones')
+  const minutes = Array.from({ length: 3 * 72 }, (_, i) => 20 * i)
+  const times = days.flatMap((day) => minutes.map((minute) => Date.parse(day) + minute * 60_000))
+  await db.write(times.map((ms) => `m v=1 ${ms}000000`).join('\n'), 'zones')
+  for (const length of [30, 60, 120, 180, 360, 720]) {
+    const bucket = `epoch_ns(time_bucket(INTERVAL ${length} MINUTE, time, '${zone}'))`
+    const rows = await ask(`SELECT ${bucket}, count(v) FROM zones.m GROUP BY 1 ORDER BY 1`)
+    expect(
+      rows.map(([time, count]) => `m | time=${time} count=${count}`),
+      `${length} minutes`,
+    ).toEqual(await db.ask(`SELECT count(v) FROM m GROUP BY time(${length}m) fill(none) tz('${zone}')`, 'zones'))
+  }
+})
+
 test('parameters are bound with their types, or as literals', async () => {
   const text = 'SELECT usage FROM cpu WHERE host = $1 AND time >= $2 AND usage > $3 ORDER BY time LIMIT $4'
   expect(await column(text, { parameters: untyped('a', '2023-11-14 20:00:00+00', '0', '5') })).toEqual([4])
