@@ -150,7 +150,7 @@ test('a delete removes the series and fields that the new result lacks', async (
 describe('buckets whose raw data has expired', () => {
   const LINES = `m,h=a v=1 ${ago(50)}\nm,h=a v=2 ${ago(5)}`
 
-  test.each(['DELETE FROM m', 'DELETE WHERE time < now()', "DROP SERIES WHERE h = 'a'", 'DROP MEASUREMENT m'])(
+  test.each(['DELETE FROM m', 'DELETE WHERE time < now()', 'DROP MEASUREMENT m'])(
     'stay after %s, which says so',
     async (statement) => {
       await open(LINES)
@@ -163,6 +163,15 @@ describe('buckets whose raw data has expired', () => {
       expect(await db.ask('SELECT * FROM m')).toEqual([])
     },
   )
+
+  test('go with DROP SERIES, and those of other series stay', async () => {
+    await open(`${LINES}\nm,h=b v=4 ${ago(50)}`)
+    await expireBefore(10)
+    await db.ask("DROP SERIES WHERE h = 'a'")
+    db = await db.crash()
+    expect(await sums()).toBe('4')
+    expect((await db.ask('SHOW TAG VALUES WITH KEY = h')).join()).not.toContain('value=a')
+  })
 
   test('go with a DELETE that names their policy, while the others are computed again', async () => {
     await open(LINES)

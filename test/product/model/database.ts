@@ -11,6 +11,8 @@ export interface Deletion extends Range {
   readonly policy?: string | undefined
   readonly measurement?: string | undefined
   readonly where?: Condition | undefined
+  /** It is a DROP SERIES. */
+  readonly reachesViews?: boolean
 }
 
 /** A repair that is done, and not dropped yet. */
@@ -173,12 +175,12 @@ export class Database {
     return removed
   }
 
-  /** A statement without a policy spares the measurements of views. */
-  #tablesMeant({ policy, measurement }: Deletion): Table[] {
+  /** A statement without a policy spares the measurements of views, unless it drops series. */
+  #tablesMeant({ policy, measurement, reachesViews }: Deletion): Table[] {
     return this.tables
       .filter((table) => (measurement ?? table.name) === table.name)
       .filter((table) =>
-        policy === undefined ? !this.views.some((view) => view.spares(table)) : table.policy === policy,
+        policy === undefined ? reachesViews || !this.views.some((view) => view.spares(table)) : table.policy === policy,
       )
   }
 }

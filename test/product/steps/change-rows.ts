@@ -75,7 +75,7 @@ export async function deleteRows(run: Run, verb: string, database: DatabaseName,
     return await deleteRows(run, verb, database, { ...deletion, ...rollup.rounded(deletion) })
   }
   await run.say(text, database)
-  run.model[database].delete(deletion)
+  run.model[database].delete({ ...deletion, reachesViews: verb === 'DROP SERIES' })
   return true
 }
 

@@ -1,7 +1,7 @@
 /**
- * DELETE, DROP SERIES and DROP MEASUREMENT reach into every retention policy, unless DELETE names one. They must not take the rows of
- * a view, whose raw data may have expired. So such a statement becomes one for each policy, without the measurements of views. The
- * views then follow their sources.
+ * DELETE and DROP MEASUREMENT reach into every retention policy, unless DELETE names one. They must not take the rows of a view, whose
+ * raw data may have expired. So such a statement becomes one for each policy, without the measurements of views. The views then follow
+ * their sources. DROP SERIES removes its series from views too. It reaches a rollup through its source, as the others do.
  */
 
 import { compileRegex } from '../../domain/compile-regex.js'
@@ -73,6 +73,7 @@ function sparedViews(statement: Statement, database: Database | undefined): View
   const sources = sourcesOf(statement)
   if (sources === null || sources.some(({ retentionPolicy }) => retentionPolicy !== '')) return []
   const isSpared = (view: ViewQuery): boolean => {
+    if (statement.kind === 'drop-series' && view.rollup === undefined) return false
     if (sources.length === 0) return true
     if (view.keepsNames) return sources.some(({ name, regex }) => regex !== null || view.reads(name))
     if (sources.some(({ name }) => name === view.name)) return view.reads(view.name)
