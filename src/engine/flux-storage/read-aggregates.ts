@@ -8,7 +8,7 @@ import { formatDuration } from '../influxql/duration.js'
 import { bucketCount } from '../query/operators/window.js'
 import type { TagSetGroup } from '../query/plan/group-series.js'
 import type { SelectPlan } from '../query/plan/select-plan.js'
-import { printSeam, type Rollup } from '../query/rollups/rollup.js'
+import { inGrafana, printSeam, type Rollup } from '../query/rollups/rollup.js'
 import { computeCalls, planRouted } from '../query/run-select.js'
 import { labelOf } from './conditions.js'
 import { byteCountOf, foldGroups, type GroupPoints, isSelector } from './fold-groups.js'
@@ -150,7 +150,7 @@ async function readerOf(
     const [asked, possible] = [aggregate.everyNs, intervalNs].map(formatDuration)
     throw new HyperbyteError(
       'invalid',
-      `windows of ${asked} need raw points, but only a rollup has a part of this range; use every: ${possible}`,
+      `windows of ${asked} need raw points, but only a rollup has a part of this range; use every: ${possible}${inGrafana(possible)}`,
     )
   }
   async function* read(some: readonly TagSetGroup[]): AsyncGenerator<SeriesParts> {

@@ -141,7 +141,7 @@ export class StoredSource implements Source {
       const text = `cannot submit unbounded read to ${JSON.stringify(this.#bucket.name)}; try bounding 'from' with a call to 'range'`
       throw new HyperbyteError('invalid', text)
     }
-    const read = this.#prepared ?? (await this.#open(selection, 'read-now'))
+    const read = this.#prepared ?? (await this.#open(selection, 'read-now', tolerance.reader))
     try {
       const last = this.#last
       const chunks = readLast(read, last, tolerance)
@@ -156,9 +156,9 @@ export class StoredSource implements Source {
   }
 
   /** The caller must close the moment. */
-  async #open(selection: Selection, when: 'read-now' | 'read-later'): Promise<Read> {
+  async #open(selection: Selection, when: 'read-now' | 'read-later', reader?: string): Promise<Read> {
     await this.#context.hold(selection)
-    const moment = new Moment(this.#context)
+    const moment = new Moment({ ...this.#context, reader })
     const { context } = moment
     const last = this.#last
     try {

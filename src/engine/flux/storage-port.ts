@@ -61,6 +61,8 @@ export interface Tolerance {
   readonly allowsWiderWindows: boolean
   /** No step orders, tests or stores by `_time`, so a selector may have the time of its rollup bucket. */
   readonly allowsRoundedTimes: boolean
+  /** The first step that takes the rows, such as `median()`. */
+  readonly reader?: string | undefined
 }
 
 export type PushedFunction = 'count' | 'sum' | 'mean' | 'min' | 'max' | 'first' | 'last'

@@ -19,6 +19,7 @@ import type { SelectPlan } from './plan/select-plan.js'
 import { joinScans, planTableScan, type TableScan } from './plan/table-scan.js'
 import type { SeriesFrame } from './result.js'
 import { readAcrossSeam } from './rollups/read-across-seam.js'
+import { repeatRows } from './rollups/repeat-rows.js'
 import { routeSelect } from './rollups/route-select.js'
 import type { TableName } from './scan.js'
 import { groupsByLookBack } from './select/by-look-back.js'
@@ -50,6 +51,7 @@ export function planRouted(statement: SelectStatement, context: SelectContext): 
 
 export async function* runPlan(plan: SelectPlan, context: SelectContext): AsyncGenerator<SeriesFrame> {
   if (plan.refs.length === 0 || (plan.fault !== null && plan.calls.length === 0)) return
+  if (plan.asked) return yield* repeatRows(plan, runPlan({ ...plan, asked: undefined }, context), context.pace)
   if (plan.subqueries.length > 0) return yield* runOverSubqueries(plan, context)
   if (context.catalog.scanner.batching && isBatchable(plan)) return yield* runInBatches(plan, context)
   for (const tables of plan.tables) {

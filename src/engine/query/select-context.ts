@@ -14,4 +14,6 @@ export interface SelectContext extends PlanContext {
   readonly warnings?: string[]
   /** The client cannot be warned. So a read that would leave out the times that only a rollup has is refused. */
   readonly needsAllPoints?: boolean
+  /** The step of a script that takes the points, for that refusal. */
+  readonly reader?: string | undefined
 }

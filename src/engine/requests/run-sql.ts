@@ -241,7 +241,7 @@ export class SqlRunner implements SqlEngine {
     const plan = () => planStatement(duckdb, reading, emptyTables(catalog, reading))
     if (mayForceCast(reading.facts)) refuseForcedCasts(await plan())
     const selects = await openTables(this.#parts, reading, opened)
-    if (opened.shortfalls.length > 0) requireListing((await plan()).plan, reading.facts, opened.shortfalls[0])
+    if (opened.shortfalls.length > 0) requireListing((await plan()).plan, reading.facts, opened.shortfalls)
     admitted.checkTypes()
     return { text, parameters: [...parameters, ...selects.map(asParameter)], nowNs, timeZone }
   }

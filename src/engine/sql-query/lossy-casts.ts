@@ -10,7 +10,13 @@ export interface PlanNode {
   readonly query_location?: number
   /** Of a function. */
   readonly name?: string
+  readonly alias?: string
+  /** The position of a referenced column in the operator's input. */
+  readonly index?: number
   readonly ctename?: string
+  /** The `cte_index` of a reference is the `table_index` of its CTE. */
+  readonly table_index?: number
+  readonly cte_index?: number
   readonly return_type?: CastType
   /** Of a constant. Numbers are strings, and a decimal lacks its point. */
   readonly value?: { readonly type: CastType; readonly value?: unknown }

@@ -8,10 +8,12 @@ import type { Duckdb } from '../duckdb/duckdb.js'
 import { readStrings } from '../duckdb/user-statement.js'
 import type { Catalog } from '../query/catalog.js'
 import { Pace, type QueryResources } from '../query/pace.js'
+import { chooseRollup } from '../query/rollups/choose-rollup.js'
+import { bucketsBeforeSeam, tableIn } from '../query/rollups/rollup.js'
 import type { RunningQuery } from '../query/running-queries.js'
 import type { TableColumn } from '../registry/column-list.js'
 import type { OpenRelation, RelationRequest } from '../storage/sql/open-relation.js'
-import { findExpired, type Shortfall } from './behind-rollups.js'
+import { findExpired, listsTags, type Shortfall } from './behind-rollups.js'
 import { foldCase } from './column-names.js'
 import { checkSpellings, columnsOf } from './find-tables.js'
 import { compileBounds, rangeOf, tagConditionOf, timeBoundsOf } from './read-bounds.js'
@@ -74,20 +76,28 @@ export async function openTables(parts: TableParts, reading: TableReading, opene
       },
     }
     const range = needsNoRows(facts.tables[i], request.parameters) ? { startNs: 0n, endNs: 0n } : ranges[i]
-    const relation = await parts.openRelation(
-      { table, range, series, fields, tagKeys, search, checkRowCount },
-      query.ending,
-    )
-    opened.relations.push(relation)
-    // DuckDB does not tell how many rows it reads.
-    checkRowCount(relation.estimatedRowCount)
-    query.progress.readRowCount += relation.estimatedRowCount
-    selects.push(compileTable(relation, columns, facts))
+    const open = async (rows: Pick<RelationRequest, 'table' | 'range' | 'search'>): Promise<string> => {
+      const relation = await parts.openRelation({ ...rows, series, fields, tagKeys, checkRowCount }, query.ending)
+      opened.relations.push(relation)
+      // DuckDB does not tell how many rows it reads.
+      checkRowCount(relation.estimatedRowCount)
+      query.progress.readRowCount += relation.estimatedRowCount
+      return compileTable(relation, columns, facts)
+    }
+    selects.push(await open({ table, range, search }))
     const rollup = request.isStoredOnly ? null : await findExpired({ table, range, series }, { catalog, pace })
     if (rollup === null) continue
+    if (listsTags(facts.tables[i], columns, facts, request.parameters)) {
+      const oldest = (await chooseRollup(table, range, { catalog, pace })) ?? rollup
+      const expired = { table: tableIn(oldest, table), range: bucketsBeforeSeam(oldest, range)!, search: null }
+      // The first bucket may begin before the range, and must pass its bounds.
+      const time = `greatest(time, make_timestamptz(${range.startNs / 1000n + 1n}))`
+      selects[i] += ` UNION ALL SELECT * REPLACE (${time} AS time) FROM (${await open(expired)})`
+      continue
+    }
     const recent = `SELECT * FROM (${selects[i]}) WHERE epoch_us(time) >= ${rollup.seamNs / 1000n}`
     const isWhole = demand?.end === 'newest' && (await meetsDemand(parts.duckdb, recent, demand, reading))
-    if (!isWhole) opened.shortfalls.push({ use: facts.tables[i], rollup })
+    if (!isWhole) opened.shortfalls.push({ use: facts.tables[i], rollup, fields: fields.map(({ column }) => column) })
   }
   return selects
 }

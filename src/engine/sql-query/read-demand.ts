@@ -51,6 +51,15 @@ export function readDemand(use: TableUse, parameters: readonly SqlParameter[]): 
   return condition === null ? null : { ...rows, condition }
 }
 
+/** Whether the table's query has DISTINCT or GROUP BY, and no aggregate. Its result then does not depend on how often a row occurs. */
+export function ignoresRepeats({ isAlone, readers: [query] }: TableUse): boolean {
+  const { modifiers = [], select_list: items = [], aggregate_handling: handling } = query
+  const isDistinct = modifiers.some(({ type }) => type === 'DISTINCT_MODIFIER')
+  const keys = modifiers.flatMap(({ orders = [] }) => orders.map(({ expression }) => expression))
+  if (!isAlone || (query.having ?? query.qualify) || ![...items, ...keys].every(isOfOneRow)) return false
+  return isDistinct || query.group_sets !== undefined || handling !== 'STANDARD_HANDLING'
+}
+
 function isFalse({ type, left, right, child, value, cast_type: cast }: Expression): boolean {
   if (value?.type.id === 'BOOLEAN') return value.value === 'false'
   if (cast?.id === 'BOOLEAN') return child?.value?.value === 'f' || child?.value?.value === 'false'

@@ -19,8 +19,8 @@ const METER = [
 ].join('\n')
 const AFTER_SEAM = "time >= '2023-11-06T00:00:00Z'"
 
-async function serve() {
-  const rollup = await RollupUnderTest.open(METER)
+async function serve(lines = METER) {
+  const rollup = await RollupUnderTest.open(lines)
   const served = await openTestPostgres(rollup.db, { dialect: 'postgresql' })
   onTestFinished(() => served.close())
   return served
@@ -32,6 +32,8 @@ test.each([
   'mean(temp), median(temp) FROM meter',
   'sum(wh) FROM (SELECT wh FROM meter)',
   '* FROM meter, (SELECT sum(wh) FROM meter)',
+  'temp FROM meter WHERE temp > 100',
+  '* FROM (SELECT temp FROM meter) WHERE temp > 100',
 ])('InfluxQL refuses %s without a time bound too, and both ways of its error work', async (text) => {
   const rollup = await RollupUnderTest.open(METER)
   const advice = "begin the range at '2023-11-06T00:00:00Z', or ask for raw points only with rollups=off"
@@ -58,7 +60,18 @@ test.each(['postgresql', 'duckdb'])(
       "SELECT sum(wh) FROM meter WHERE time > '2023-01-01'",
       'SELECT min(time) FROM meter',
       'SELECT geomean(wh) FROM meter',
-      'SELECT DISTINCT host FROM meter',
+      'SELECT DISTINCT wh FROM meter',
+      'SELECT DISTINCT host FROM meter WHERE temp > 100',
+      'SELECT DISTINCT host, time FROM meter',
+      "SELECT DISTINCT host FROM meter WHERE date_part('minute', time) = 1",
+      'SELECT host, count(*) FROM meter GROUP BY host',
+      'SELECT host FROM meter GROUP BY host HAVING count(*) > 500',
+      'SELECT host FROM meter GROUP BY host ORDER BY count(*)',
+      'SELECT * FROM meter WHERE temp > 100',
+      'SELECT time FROM meter WHERE temp IS NULL',
+      "SELECT * FROM meter WHERE host = 'b' OR CASE WHEN temp > 100 THEN true END",
+      'SELECT * FROM (SELECT time, temp * 2 AS host FROM meter) AS m WHERE host > 100',
+      'WITH m AS (SELECT 1 AS x UNION ALL SELECT temp FROM meter) SELECT * FROM m WHERE x > 100',
       'SELECT sum(wh) OVER (ORDER BY time) FROM meter LIMIT 10',
       'SELECT temp FROM meter ORDER BY temp DESC LIMIT 1',
       'SELECT * FROM (SELECT temp FROM meter ORDER BY temp DESC) AS m LIMIT 1',
@@ -77,6 +90,7 @@ test.each(['postgresql', 'duckdb'])(
       ],
       ['WITH m AS (SELECT * FROM meter) SELECT * FROM m ORDER BY temp', 193],
       ['SELECT count(*) FROM meter WHERE false', 1],
+      ["SELECT wh FROM (SELECT * FROM meter) AS m WHERE host = 'a' AND wh IS NOT NULL", 192],
     ] as const)
       expect(await textRows(client, text), text).toHaveLength(rowCount)
     expect(await textRows(client, 'SELECT wh FROM meter WHERE host = $1 LIMIT 1', ['a'])).toEqual([['1000']])
@@ -93,6 +107,31 @@ test.each(['postgresql', 'duckdb'])(
     expect(await textRows(client, 'SELECT sum(wh) FROM meter')).toEqual([['193000']])
   },
 )
+
+test.each(['postgresql', 'duckdb'])('SQL in the dialect %s lists the tags of expired times too', async (dialect) => {
+  const gone = `meter,host=gone wh=1 ${day(20) + 40n * MINUTE_NS}`
+  const client = await (await serve(`${METER}\n${gone}`)).connect({ options: `-c hyperbyte.dialect=${dialect}` })
+  for (const [text, hosts] of [
+    ['SELECT DISTINCT host FROM meter ORDER BY host', 'a,b,gone'],
+    ['SELECT host FROM meter GROUP BY 1 ORDER BY 1 DESC LIMIT 2', 'gone,b'],
+    ["SELECT DISTINCT host FROM meter WHERE host <> 'a' AND time < '2023-11-01'", 'gone'],
+    ["SELECT DISTINCT host FROM meter WHERE time BETWEEN '2023-10-26' AND '2023-12-01' ORDER BY 1", 'a,b'],
+    [
+      "SELECT DISTINCT host FROM meter WHERE time > '2023-10-25 00:30Z' AND time < '2023-10-25 00:50Z' ORDER BY 1",
+      'a,gone',
+    ],
+    ['SELECT count(*) FROM (SELECT DISTINCT host FROM meter) AS hosts', '3'],
+  ])
+    expect((await textRows(client, text)).join(), text).toBe(hosts)
+})
+
+test('the advice of an error leaves a pooled session as it was', async () => {
+  const client = await (await serve()).connect()
+  const text = 'SELECT sum(wh) FROM meter'
+  const [, advice] = /send "(.*)" with/.exec(await client.query(text).then(String, String))!
+  expect(await client.query(`${advice} ${text}`)).toMatchObject([{}, { rows: [{ sum: expect.anything() }] }])
+  await expect(client.query(text)).rejects.toThrow('needs raw points')
+})
 
 test('HTTP, the CLI, the shell and the console can ask SQL for raw points only', async () => {
   const { httpUrl } = await serve()

@@ -248,7 +248,7 @@ function* evaluateCall(node: NodeOf<'call'>, scope: Names, evaluation: Evaluatio
   if (callee.type !== 'function') failType('function', typeOf(callee))
   const given = yield* assign(new Map(), node.properties, scope, evaluation)
   const { site } = evaluation
-  if (node.at !== null) evaluation.site = { name: calleeName(node.callee), at: node.at }
+  if (node.at !== null) evaluation.site = { name: calleeName(node.callee), at: node.at, applied: appliedName(node) }
   try {
     return yield* callFunction(callee.raw, given, piped, evaluation)
   } catch (error) {
@@ -256,6 +256,11 @@ function* evaluateCall(node: NodeOf<'call'>, scope: Names, evaluation: Evaluatio
   } finally {
     evaluation.site = site
   }
+}
+
+function appliedName({ properties }: NodeOf<'call'>): string | undefined {
+  const fn = properties.find(({ name }) => name === 'fn')?.value
+  return fn?.kind === 'name' ? fn.name : undefined
 }
 
 function calleeName(node: Expression): string {

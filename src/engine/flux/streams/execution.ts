@@ -83,7 +83,11 @@ export class Execution {
     let table: Table | null = null
     let empty: Chunk | null = null
     try {
-      for await (const output of this.#feed(transformation!.start(memory), inputs, inputUse(transformation!, use))) {
+      for await (const output of this.#feed(
+        transformation!.start(memory),
+        inputs,
+        inputUse(transformation!, site.applied ?? site.name, use),
+      )) {
         for (const item of output) {
           if (isChunk(item)) {
             if (item.table !== table) {

@@ -104,6 +104,8 @@ export interface Reducer {
 export interface Site {
   readonly name: string
   readonly at: Span
+  /** The name that it passes as `fn`. */
+  readonly applied?: string | undefined
 }
 
 export interface Stream {

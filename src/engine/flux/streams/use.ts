@@ -9,13 +9,19 @@ export interface Use {
   readonly needsTimes: boolean
   /** See `Transformation.order`. */
   readonly takesUnsorted?: boolean
+  /** See `Tolerance`. */
+  readonly reader?: string | undefined
 }
 
 export const ONLY_SHOWN: Use = { columns: [], needsTimes: false }
 export const ANY_USE: Use = { columns: null, needsTimes: true }
 
 /** The use of a transformation's input, from that of its output. */
-export function inputUse(transformation: Transformation, { columns, needsTimes, takesUnsorted }: Use): Use {
+export function inputUse(
+  transformation: Transformation,
+  name: string,
+  { columns, needsTimes, takesUnsorted, reader }: Use,
+): Use {
   const { keepsRows, movesColumns, calculatesWith = [], times, order } = transformation
   // After `rename`, a calculation with any column may be one with `_value`.
   const isTraced = columns !== null && keepsRows && !(movesColumns && columns.length > 0)
@@ -23,11 +29,13 @@ export function inputUse(transformation: Transformation, { columns, needsTimes, 
     columns: isTraced ? [...new Set([...columns, ...calculatesWith])] : null,
     needsTimes: times === undefined || (times === 'passed' && needsTimes),
     takesUnsorted: order === 'own' || ((order === 'kept' || order === 'late') && takesUnsorted === true),
+    // A window only prepares the rows for its function.
+    reader: transformation.form?.kind === 'window' ? reader : `${name}()`,
   }
 }
 
-export function toleranceOf({ columns, needsTimes }: Use): Tolerance {
-  return { allowsWiderWindows: columns?.includes('_value') === false, allowsRoundedTimes: !needsTimes }
+export function toleranceOf({ columns, needsTimes, reader }: Use): Tolerance {
+  return { allowsWiderWindows: columns?.includes('_value') === false, allowsRoundedTimes: !needsTimes, reader }
 }
 
 /** `Transformation.times` of one that reads only these columns, and keeps all. */

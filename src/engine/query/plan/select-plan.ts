@@ -78,6 +78,8 @@ export interface SelectPlan {
   readonly tables: readonly (readonly TableName[])[]
   /** Those of `tables` that are read from a rollup before its seam. See route-select.ts. */
   readonly rollups?: ReadonlyMap<TableName, Rollup>
+  /** The plan before a rollup has widened its interval, if the result keeps that interval. See repeat-rows.ts. */
+  readonly asked?: SelectPlan | undefined
   /** Subqueries in FROM. Their answers are rows of this select. */
   readonly subqueries: readonly SelectPlan[]
   readonly refs: readonly PlanRef[]

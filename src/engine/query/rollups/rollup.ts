@@ -59,7 +59,7 @@ export function ceilToInterval(timeNs: bigint, intervalNs: bigint): bigint {
   return floorToInterval(timeNs + intervalNs - 1n, intervalNs)
 }
 
-/** The least common multiple of the intervals. It divides a day, as each of them does. */
+/** The least common multiple of the intervals. For those of rollups it divides a day, as each of them does. */
 export function commonInterval(rollups: readonly Pick<Rollup, 'intervalNs'>[]): bigint {
   const divisor = (a: bigint, b: bigint): bigint => (b === 0n ? a : divisor(b, a % b))
   return rollups.reduce((common, { intervalNs }) => (common * intervalNs) / divisor(common, intervalNs), 1n)
@@ -89,6 +89,11 @@ export function bucketsBeforeSeam(
 /** Each error and warning about a rollup has these words. */
 export function printSeam({ name, seamNs }: Pick<Rollup, 'name' | 'seamNs'>): string {
   return `before ${formatTime(seamNs).replace('T00:00:00Z', '')} only rollup ${name} has data`
+}
+
+/** Follows the advice of an interval. A panel's text has only a variable for it. */
+export function inGrafana(interval: string): string {
+  return `, or set "Min interval" to ${interval} in Grafana`
 }
 
 /** Null for a name that no rollup can have. */

@@ -9,7 +9,7 @@ import { ALL_TIME, earlier, intersects, later, type TimeRange } from '../../doma
 import type { SelectStatement } from '../../influxql/ast.js'
 import { checkSelect } from '../../influxql/check-select.js'
 import { formatDuration } from '../../influxql/duration.js'
-import { formatTime } from '../../influxql/print-expr.js'
+import { formatTime, quoteIdent } from '../../influxql/print-expr.js'
 import type { Catalog } from '../catalog.js'
 import { bucketStart, isCalendar } from '../operators/window.js'
 import { planSelect } from '../plan/plan-select.js'
@@ -20,13 +20,24 @@ import { chooseRollup } from './choose-rollup.js'
 import { type Grid, roundRange, withInterval, withRoundedBounds } from './fit-select.js'
 import { inspectBuckets } from './inspect-buckets.js'
 import { rawSuffices } from './raw-suffices.js'
-import { bucketsBeforeSeam, ceilToInterval, commonInterval, printSeam, type Rollup, tableIn } from './rollup.js'
+import { calculates, isRepeated, withAskedRows } from './repeat-rows.js'
+import {
+  bucketsBeforeSeam,
+  ceilToInterval,
+  commonInterval,
+  inGrafana,
+  printSeam,
+  type Rollup,
+  tableIn,
+} from './rollup.js'
 import { firstTime } from './rollup-points.js'
 
 /** The bounds of a total may move by so much of its range. */
 const MOVE_SHARE_MAX = 0.01
 /** Rollups of 10 and 15 minutes can pass a bound back and forth. */
 const FITTINGS_MAX = 8
+const ADVICE_FOR_SCRIPTS =
+  'begin the range later, or use count, sum, mean, min, max, first or last right after the filters, also in aggregateWindow'
 
 interface Fitted {
   readonly statement: SelectStatement
@@ -58,14 +69,19 @@ export async function routeSelect(
     const shortfall = await findShortfall(statement, plan, routes, inspect, context.catalog)
     if (shortfall !== null) {
       if (context.needsAllPoints) {
-        const problem = plan.calls.length === 0 ? 'a script that reads single points needs raw points' : shortfall
-        const advice = 'put aggregateWindow or an aggregate right after the filters, or begin the range later'
-        throw refusal(problem, routes[0].rollup, advice)
+        const problem = plan.calls.length === 0 ? `${context.reader ?? 'a list of points'} needs raw points` : shortfall
+        throw refusal(problem, routes[0].rollup, ADVICE_FOR_SCRIPTS)
       }
+      // An empty result of a search would read as "it never happened".
+      const [field] =
+        plan.calls.length === 0 ? plansIn(plan).flatMap(({ conditionFields }) => [...conditionFields.keys()]) : []
+      if (field !== undefined)
+        throw refusal(`a condition on the field ${quoteIdent(field)} needs raw points`, routes[0].rollup)
       context.warnings?.push(`${shortfall}; ${seams}, and this result leaves it out`)
       return asked
     }
-    const fitted = widen(statement, routes) ?? (await round(statement, plan, routes, context))
+    const fitted =
+      widen(statement, routes, context) ?? (await round(statement, plan, routes, context, isRepeated(plan, asked)))
     if (fitted !== null && notes.length === FITTINGS_MAX)
       throw refusal('this time range needs raw points', routes[0].rollup)
     if (fitted === null) {
@@ -75,7 +91,7 @@ export async function routeSelect(
         checkExact(route, context)
       }
       context.warnings?.push([seams, ...notes].join('; '))
-      return withRoutes(plan, routes)
+      return withAskedRows(withRoutes(plan, routes), asked)
     }
     notes.push(fitted.note)
     statement = fitted.statement
@@ -143,17 +159,28 @@ function isMultiple({ plan: { window }, rollup }: Route): boolean {
   return window === null || isCalendar(window) || window.intervalNs % rollup.intervalNs === 0n
 }
 
-function widen(statement: SelectStatement, routes: readonly Route[]): Fitted | null {
+function widen(
+  statement: SelectStatement,
+  routes: readonly Route[],
+  { needsAllPoints: isFlux }: SelectContext,
+): Fitted | null {
   const route = routes.find((each) => !isMultiple(each))
   const window = route?.plan.window ?? null
   if (route === undefined || window === null || isCalendar(window)) return null
-  const [fromNs, toNs] = [window.intervalNs, ceilToInterval(window.intervalNs, intervalOf(routes))]
-  const [from, to] = [fromNs, toNs].map((ns) => `GROUP BY time(${formatDuration(ns)})`)
+  const fromNs = window.intervalNs
+  const nextNs = ceilToInterval(fromNs, intervalOf(routes))
+  const [from, next] = [fromNs, nextNs].map(formatDuration)
   const obstacle = statement.target === null ? checkWidening(route.plan) : 'INTO'
-  if (obstacle !== null) throw refusal(`${obstacle} with ${from} needs raw points`, route.rollup, `use ${to}`)
+  if (obstacle !== null) {
+    const [given, wanted] = [from, next].map((text) => (isFlux ? `every: ${text}` : `GROUP BY time(${text})`))
+    throw refusal(`${obstacle} with ${given} needs raw points`, route.rollup, `use ${wanted}${inGrafana(next)}`)
+  }
+  // Each of the intervals that are repeated must lie in one bucket.
+  const toNs = calculates(route.plan) ? commonInterval([window, { intervalNs: intervalOf(routes) }]) : nextNs
+  const verb = calculates(route.plan) ? 'repeats the values of' : 'is widened to'
   return {
     statement: withInterval(checkSelect(statement), { fromNs, toNs }),
-    note: `${from} is widened to ${formatDuration(toNs)}`,
+    note: `GROUP BY time(${from}) ${verb} ${formatDuration(toNs)}`,
   }
 }
 
@@ -166,12 +193,16 @@ async function round(
   root: SelectPlan,
   routes: readonly Route[],
   context: SelectContext,
+  mustCover: boolean,
 ): Promise<Fitted | null> {
   const seamNs = routes.reduce((last, { rollup }) => later(last, rollup.seamNs), ALL_TIME.startNs)
   const nearest: Grid = { intervalNs: intervalOf(routes), seamNs, isOutward: false }
   const isEmpty = ({ startNs, endNs }: TimeRange): boolean => startNs >= endNs
   // A zoom into one bucket shows that bucket.
-  const grid = { ...nearest, isOutward: routes.some(({ plan }) => isEmpty(roundRange(plan.range, nearest))) }
+  const grid = {
+    ...nearest,
+    isOutward: mustCover || routes.some(({ plan }) => isEmpty(roundRange(plan.range, nearest))),
+  }
   const moved = routes.filter(({ plan }) => moveOf(plan.range, grid) > 0)
   // The range of a subquery includes what the outer select looks back, and no rounding moves that.
   if (moved.length === 0 || plansIn(root).every(({ ownRange }) => moveOf(ownRange, grid) === 0)) return null
