@@ -4,7 +4,7 @@
  */
 
 import { loginOf, withoutCredentials, withoutPassword } from '../client/address-login.js'
-import { quoteForShell } from '../engine/client.js'
+import { shell } from '../engine/client.js'
 
 export interface ResumeChanges {
   /** Words to add unless the user typed them. */
@@ -66,7 +66,7 @@ export function resumeCommand(args: readonly string[], { add = [], drop = [] }: 
     }
   }
   const added = add.filter((word) => !words.includes(word))
-  return ['hyperbyte', ...words, ...missing, ...added].map(quoteForShell).join(' ')
+  return shell`hyperbyte ${[...words, ...missing, ...added]}`
 }
 
 /** The typed flags that say how to reach source and target, for another command that needs the same ones. */

@@ -3,6 +3,7 @@
  * for screen readers. Loads Ink only for the live screen, so that it never starts on a pipe.
  */
 
+import { shell } from '../engine/client.js'
 import { measure, toDocument } from '../tui/app/measure-once.js'
 import type { ScreenOptions } from '../tui/app/run-screen.js'
 import { chooseTheme, type PaletteName, paintLine } from '../tui/app/theme.js'
@@ -120,7 +121,7 @@ function parseSort(text: string | undefined): Sort | null {
   if (text === undefined) return null
   const [column, direction = 'asc'] = text.split(':')
   if (column === '' || (direction !== 'asc' && direction !== 'desc')) {
-    throw new OperationError(`--sort ${text} is not COLUMN or COLUMN:desc`, { exit: 'usage' })
+    throw new OperationError(shell`--sort ${text} is not COLUMN or COLUMN:desc`, { exit: 'usage' })
   }
   return { column: column.toLowerCase(), isDescending: direction === 'desc' }
 }

@@ -14,7 +14,7 @@ import { refuseMergedPolicies } from '../cli/import/refuse-merged-policies.js'
 import { targetFlags, withTarget } from '../cli/open-target.js'
 import { resumeCommand } from '../cli/resume-command.js'
 import { runStatement } from '../client/run-statement.js'
-import { quoteName } from '../engine/client.js'
+import { quoteName, shell } from '../engine/client.js'
 import { coarseUnitOf, UNIT_NAMES } from '../operations/transfer/format-of-text.js'
 import { isInfluxExport } from '../operations/transfer/is-influx-export.js'
 import { isPipe } from '../operations/transfer/open-input.js'
@@ -269,7 +269,7 @@ function refuseCoarseTimes(file: string, start: string): void {
     `the times in ${file === '-' ? 'stdin' : file} look like ${UNIT_NAMES[unit]}, not nanoseconds`,
     {
       exit: 'usage',
-      hint: `${resumeCommand(process.argv.slice(2))} --precision ${unit}   # or ns, if the points are of 1970`,
+      hint: `${resumeCommand(process.argv.slice(2))} ${shell`--precision ${unit}`}   # or ns, if the points are of 1970`,
     },
   )
 }

@@ -22,6 +22,7 @@ import { withRepairs } from '../cli/repair/with-repairs.js'
 import { ClientError } from '../client/client-error.js'
 import { isUnanswered } from '../client/connection-failure.js'
 import type { QueryCall, QueryTarget, Target } from '../client/target.js'
+import { shell } from '../engine/client.js'
 
 const FORMATS = ['table', 'vertical', 'chart', 'csv', 'json', 'jsonl', 'line', 'parquet', 'xlsx'] as const
 type Format = (typeof FORMATS)[number]
@@ -135,7 +136,7 @@ EXIT CODES
     checkOutput(flags, this.jsonEnabled())
     const named = FORMAT_OF_ENDING.get(extname(flags.out).toLowerCase())
     if (named !== undefined && metadata.flags['format']?.setFromDefault === true) {
-      this.trouble(`warning: ${flags.out} gets a text table, whatever its name; add --format ${named}`)
+      this.trouble(`warning: ${flags.out} gets a text table, whatever its name; add ${shell`--format ${named}`}`)
     }
     const format = this.jsonEnabled() ? 'document' : flags.format
     const call = {
@@ -263,7 +264,7 @@ function checkOutput({ format, out, epoch, explain, sql, flux }: OutputFlags, is
     })
   if ((sql || flux) && (format === 'line' || format === 'parquet')) {
     const hint = 'use --format csv, jsonl or xlsx'
-    throw new OperationError(`--format ${format} is not available with ${sql ? '--sql' : '--flux'}`, {
+    throw new OperationError(`${shell`--format ${format}`} is not available with ${sql ? '--sql' : '--flux'}`, {
       exit: 'usage',
       hint,
     })
@@ -282,9 +283,9 @@ function checkOutput({ format, out, epoch, explain, sql, flux }: OutputFlags, is
     })
   }
   if (format !== 'line' && format !== 'parquet') return
-  if (explain) throw new OperationError(`--explain has no rows, which --format ${format} needs`, { exit: 'usage' })
+  if (explain) throw new OperationError(shell`--explain has no rows, which --format ${format} needs`, { exit: 'usage' })
   if (epoch !== 'rfc3339' && epoch !== 'ns') {
-    throw new OperationError(`--format ${format} always has nanoseconds, so --epoch has no effect`, {
+    throw new OperationError(shell`--format ${format} always has nanoseconds, so --epoch has no effect`, {
       exit: 'usage',
       hint: 'leave --epoch out',
     })

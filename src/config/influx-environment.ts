@@ -5,6 +5,7 @@
  * With `--from-influxdb`, the variables of all options and of InfluxDB's image apply, unless the server takes the place of 2.x.
  */
 
+import { shell } from '../engine/client.js'
 import { IGNORED_KEYS } from './ignored-keys.js'
 import { INFLUX_FOLDER_KEYS, influxName } from './influx-file.js'
 import { isInputVariable } from './inputs/load-inputs.js'
@@ -61,7 +62,7 @@ export function checkInfluxEnvironment(
     if (isFromInfluxdb && appliesToSwitch(name) && !SWITCHES.some((each) => each === key)) continue
     const refusal = refusalOfOther(config, name, raw)
     if (name === CONFIG_PATH) {
-      if (!isFileNamed) faults.push(`${name} is a variable of InfluxDB; --config ${raw} reads that file`)
+      if (!isFileNamed) faults.push(`${name} is a variable of InfluxDB; ${shell`--config ${raw}`} reads that file`)
     } else if (key !== undefined) {
       if (!isContradicted(config, key, raw)) continue
       const flag = optionRow(key).flag

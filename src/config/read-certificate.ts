@@ -7,6 +7,7 @@ import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { createSecureContext } from 'node:tls'
 import { describeEnd, RENEWAL_HINT } from '../client/documents/certificate-end.js'
+import { shell } from '../engine/client.js'
 import { ConfigError } from './load-config.js'
 import type { LoadedConfig } from './loaded-config.js'
 import type { ConfigValues } from './option-table.js'
@@ -103,7 +104,7 @@ function parseKey(option: string, path: string, pem: string): KeyObject {
   if (!/BEGIN ENCRYPTED|4,ENCRYPTED/.test(pem)) {
     return parse(option, path, () => createPrivateKey(pem))
   }
-  const way = `openssl pkey -in ${path} -out NEW-FILE`
+  const way = shell`openssl pkey -in ${path} -out NEW-FILE`
   throw fault(option, `the key in ${path} has a passphrase; create a file without one: ${way}`)
 }
 

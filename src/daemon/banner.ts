@@ -1,6 +1,7 @@
 /** The banner of a server that is ready: where it listens, where the data is, what to try, how to stop it. */
 
 import type { FoundSection } from '../client/sections/sections.js'
+import { shell } from '../engine/client.js'
 
 export interface BannerFacts {
   readonly version: string
@@ -24,10 +25,10 @@ export function renderBanner(facts: BannerFacts): string {
   const firstSteps = [
     ...(isDev ? [] : [`curl -XPOST '${url}/query' --data-urlencode 'q=CREATE DATABASE demo'`]),
     `curl -XPOST '${url}/write?db=demo' --data-binary 'cpu,host=a usage=42.5'`,
-    `hyperbyte query --host ${url} -d demo -e 'SELECT * FROM cpu'`,
+    shell`hyperbyte query --host ${url} -d demo -e 'SELECT * FROM cpu'`,
     ...(postgresUrl === undefined || store ? [] : [`psql ${postgresUrl}/demo -c 'SELECT * FROM cpu'`]),
   ]
-  const steps = facts.hasDatabases ? [`hyperbyte query --host ${url} -e 'SHOW DATABASES'`] : firstSteps
+  const steps = facts.hasDatabases ? [shell`hyperbyte query --host ${url} -e 'SHOW DATABASES'`] : firstSteps
   return [
     '',
     `  hyperbyte ${version} · ${mode} · ${access}`,

@@ -21,8 +21,8 @@ export { coarsenRanges, rangeSetOf, subtractRanges as subtractRangeSet } from '.
 export { decodeSnappy, encodeSnappy, startsWithSnappy } from './domain/snappy.js'
 export { SHARED_LABEL } from './domain/table-name.js'
 export { csvQuoter, quoteCsv, quoteGoCsv } from './domain/text/quote-csv.js'
-export { quoteForShell } from './domain/text/quote-for-shell.js'
 export { quoteGoJson } from './domain/text/quote-go-json.js'
+export { shell } from './domain/text/shell.js'
 export { listFirst, shorten } from './domain/text/shorten.js'
 export { suggestName } from './domain/text/suggest-name.js'
 export {

@@ -21,6 +21,7 @@ import { Witness } from './disk/witness.js'
 import { makeDirectory } from './domain/disk/make-directory.js'
 import { makePrivateDirectory } from './domain/disk/private-directory.js'
 import { HyperbyteError } from './domain/errors.js'
+import { shell } from './domain/text/shell.js'
 import { duckdbLibrary } from './duckdb/duckdb-library.js'
 import { openDuckdbs } from './duckdb/open-duckdbs.js'
 import type { Engine } from './engine.js'
@@ -80,7 +81,7 @@ function withRepair(dataDir: string, cause: unknown): unknown {
   // LevelDB reads its tables only when it needs them.
   const error = isLevelError(cause) ? translateLevelError(cause, `cannot read the registry of ${dataDir}`) : cause
   if (!(error instanceof HyperbyteError) || error.code !== 'corrupt') return error
-  const command = `hyperbyte debug wal --data-dir ${dataDir} --repair`
+  const command = shell`hyperbyte debug wal --data-dir ${dataDir} --repair`
   return new HyperbyteError('corrupt', `${error.message}; to keep everything that is still good, run ${command}`, {
     cause,
   })

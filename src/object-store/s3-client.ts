@@ -6,6 +6,7 @@
 import { S3Client } from '@aws-sdk/client-s3'
 import type { HttpRequest, HttpResponse } from '@smithy/core/protocols'
 import { ClientError } from '../client/client-error.js'
+import { shell } from '../engine/client.js'
 import { credentialsError } from './s3-error.js'
 import { type S3Settings, settingOf } from './s3-settings.js'
 import type { S3Transport } from './s3-transport.js'
@@ -84,7 +85,7 @@ async function temporaryKeys(location: string, settings: S3Settings, requestHand
     : fromTokenFile({ ...shared, webIdentityTokenFile, roleArn, roleSessionName })
   const source = isOfProfile ? `the profile ${profileName}` : `the role ${roleArn}`
   const hint = isOfProfile
-    ? `eval "$(aws configure export-credentials --profile ${profileName} --format env)"`
+    ? shell`eval "$(aws configure export-credentials --profile ${profileName} --format env)"`
     : 'check AWS_WEB_IDENTITY_TOKEN_FILE, and the trust policy of the role'
   return (caller: Parameters<typeof provide>[0]) =>
     provide(caller).catch((error: Error) => Promise.reject(credentialsError(error, { source, hint })))

@@ -1,6 +1,7 @@
 /** Translates errors of S3 and of the network into errors of this program that say what to do next. */
 
 import { ClientError, type ClientErrorKind } from '../client/client-error.js'
+import { shell } from '../engine/client.js'
 
 export interface S3Place {
   readonly location: string
@@ -147,7 +148,7 @@ function regionOf(error: unknown): string | null {
 function noSuchBucket(location: string, bucket: string, cause: unknown): ClientError {
   return new ClientError('missing', `${location}: there is no bucket ${bucket}`, {
     status: 404,
-    hint: `create it, for example with: aws s3 mb s3://${bucket}; or check AWS_REGION and AWS_ENDPOINT_URL_S3`,
+    hint: shell`create it, for example with: aws s3 mb s3://${bucket}; or check AWS_REGION and AWS_ENDPOINT_URL_S3`,
     cause,
   })
 }

@@ -1,5 +1,6 @@
 /** Says what a copy lacks because of fields of several types. Pure. */
 
+import { shell } from '../../engine/client.js'
 import type { TypeConflict } from '../../operations/backfill/backfill-plan.js'
 import { settledField, type TypeChoice } from '../../operations/backfill/settle-types.js'
 
@@ -16,6 +17,6 @@ export function describeUncompared({ database, place, types }: TypeConflict, cho
   const skipped = types.filter((type) => settledField({ name: place, type }, fieldTypes, choice) === null)
   if (skipped.length === 0) return []
   return [
-    `${database}: the ${skipped.join(' and ')} values of ${place} are not compared, because --on-type-conflict ${choice} leaves them out`,
+    `${database}: the ${skipped.join(' and ')} values of ${place} are not compared, because ${shell`--on-type-conflict ${choice}`} leaves them out`,
   ]
 }

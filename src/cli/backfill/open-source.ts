@@ -5,7 +5,7 @@ import { mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve, sep } from 'node:path'
 import { isInfluxdb2 } from '../../client/http-client.js'
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 import { makeDirectorySync } from '../../engine/index.js'
 import type { BackfillPlan, FileChoices } from '../../operations/backfill/backfill-plan.js'
 import type { FileSource } from '../../operations/backfill/files/file-source.js'
@@ -81,10 +81,10 @@ export async function withBackfillSource<T>(
 function refuseBothVersions(source: string): void {
   const bolt = isSourcePath(source) ? findRivalBolt(source) : undefined
   if (bolt === undefined) return
-  const [engine, meta, data] = [join(dirname(bolt), 'engine'), bolt, join(source, 'data')].map(quoteForShell)
+  const [engine, meta, data] = [join(dirname(bolt), 'engine'), bolt, join(source, 'data')]
   throw new OperationError(`${source} has the files of InfluxDB 1.x and of 2.x`, {
     exit: 'usage',
-    hint: `for 2.x, use --source ${engine} --source-meta ${meta}; for 1.x, use --source ${data}`,
+    hint: shell`for 2.x, use --source ${engine} --source-meta ${meta}; for 1.x, use --source ${data}`,
   })
 }
 

@@ -1,7 +1,7 @@
 /** Prints the result of a verification. Pure. */
 
 import { counted } from '../../client/text/format-counted.js'
-import { formatTime, quoteForShell } from '../../engine/client.js'
+import { formatTime, shell } from '../../engine/client.js'
 import type { TypeConflict } from '../../operations/backfill/backfill-plan.js'
 import { COPY_AFRESH } from '../../operations/backfill/check-history.js'
 import type { Place } from '../../operations/backfill/query-outputs.js'
@@ -109,7 +109,7 @@ function nextSteps(
   if (missing !== undefined && isFromFiles) {
     return [
       `next: ${resumeCommand(run)} copies the files that have changed;`,
-      `      if points are still missing, add --redo ${quoteForShell(missing.measurement)}, or copy everything again with a new --state`,
+      shell`      if points are still missing, add --redo ${missing.measurement}, or copy everything again with a new --state`,
     ]
   }
   if (missing !== undefined) return [`next: ${resumeCommand(run)} copies the missing points`]

@@ -1,5 +1,6 @@
 /** Options for reading the source of a backfill or dump: speed, pauses, and progress. */
 
+import { shell } from '../../engine/client.js'
 import type { BackfillSource } from '../../operations/backfill/backfill-source.js'
 import { parseQuietHours } from '../../operations/backfill/quiet-hours.js'
 import type { RunOptions } from '../../operations/backfill/run-backfill.js'
@@ -50,9 +51,9 @@ export function guardOf(
   const text = flags['quiet-hours']
   const quietHours = text === undefined ? null : parseQuietHours(text)
   if (!(loadMax >= 0))
-    throw new OperationError(`--max-source-load ${flags['max-source-load']} is not a factor`, { exit: 'usage' })
+    throw new OperationError(shell`--max-source-load ${flags['max-source-load']} is not a factor`, { exit: 'usage' })
   if (text !== undefined && quietHours === null) {
-    throw new OperationError(`--quiet-hours ${text} is not a time span`, {
+    throw new OperationError(shell`--quiet-hours ${text} is not a time span`, {
       exit: 'usage',
       hint: '--quiet-hours 08:00-18:00',
     })

@@ -1,6 +1,6 @@
 /** Names the flags of an earlier run that still limit a backfill, although this command does not repeat them. */
 
-import { ALL_TIME, formatTime } from '../../engine/client.js'
+import { ALL_TIME, formatTime, shell } from '../../engine/client.js'
 import { windowOfPlan } from '../../operations/backfill/backfill-plan.js'
 import type { StateDirectory } from '../../operations/backfill/state-directory.js'
 import type { ScopeFlagValues } from './plan-from-flags.js'
@@ -14,8 +14,8 @@ export function describeRememberedScope(
     const plan = part.readPlan()
     const { startNs, endNs } = windowOfPlan(plan)
     const limits = [
-      ...(startNs > ALL_TIME.startNs && startNs !== flags.start ? [`--start ${formatTime(startNs)}`] : []),
-      ...(endNs < ALL_TIME.endNs && endNs !== flags.end ? [`--end ${formatTime(endNs)}`] : []),
+      ...(startNs > ALL_TIME.startNs && startNs !== flags.start ? [shell`--start ${formatTime(startNs)}`] : []),
+      ...(endNs < ALL_TIME.endNs && endNs !== flags.end ? [shell`--end ${formatTime(endNs)}`] : []),
       ...unlessRepeated('--rp', plan.wantedPolicies, flags.rp),
       ...unlessRepeated('--measurement', plan.wantedMeasurements, flags.measurement),
     ]

@@ -1,7 +1,6 @@
 /** The result of `backfill replay` as a JSON document, from which the report and the exit code follow. */
 
-import { maskControls } from '../../client/text/mask-controls.js'
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 import { isAgreement, type ShapeOutcome, VERDICTS } from '../../operations/replay/replayer.js'
 import type { Shape } from '../../operations/replay/shape-index.js'
 import type { Workload } from '../../operations/replay/workload.js'
@@ -93,17 +92,6 @@ function resultOf(
     target_ms: meanMs('targetMs'),
     reason: reason ?? null,
     difference: difference ?? null,
-    repeat: isRepeatable
-      ? connections.map((flags) => `hyperbyte query ${[...flags, ...words].map(quoteWord).join(' ')}`)
-      : [],
+    repeat: isRepeatable ? connections.map((flags) => shell`hyperbyte query ${[...flags, ...words]}`) : [],
   }
-}
-
-/** Prefers double quotes, which keep InfluxQL's strings readable. Control characters become escapes, so the command stays exact. */
-function quoteWord(word: string): string {
-  if (maskControls(word) !== word || /[\n\t]/.test(word)) {
-    const escapeBytes = (text: string) => Buffer.from(text).toString('hex').replace(/../g, '\\x$&')
-    return `$'${word.replace(/[^ -~]+|['\\!]/g, escapeBytes)}'`
-  }
-  return word.includes("'") && !/["$`\\!]/.test(word) ? `"${word}"` : quoteForShell(word)
 }

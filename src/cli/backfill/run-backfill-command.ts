@@ -7,6 +7,7 @@ import { randomBytes } from 'node:crypto'
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Target } from '../../client/target.js'
+import { shell } from '../../engine/client.js'
 import { type BackfillPlan, conflictsOf, withoutConflicts } from '../../operations/backfill/backfill-plan.js'
 import { carryTokens, ignoresLogins, NO_HASHES, readLogins } from '../../operations/backfill/carry-hashes.js'
 import type { NewUser } from '../../operations/backfill/carry-metadata.js'
@@ -421,7 +422,7 @@ function chooseTypes(given: TypeChoice, saved: TypeChoice, plan: BackfillPlan, s
   if (given === 'fail' || given === saved) return saved
   const [conflict] = saved === 'fail' || state.readJournal().length === 0 ? [] : conflictsOf(plan)
   if (conflict === undefined) return given
-  throw new OperationError(`${state.path} belongs to a backfill with --on-type-conflict ${saved}`, {
+  throw new OperationError(`${state.path} belongs to a backfill with ${shell`--on-type-conflict ${saved}`}`, {
     exit: 'conflict',
     hint: `to choose again, drop ${conflict.measurement} in the target, and name another directory with --state`,
   })

@@ -1,6 +1,7 @@
 /** Flags that the backup commands and `restore` share, and their translation into options. */
 
 import { Flags } from '@oclif/core'
+import { shell } from '../../engine/client.js'
 import { parsePlace } from '../../operations/backup/archive/find-moment.js'
 import type { RetentionRules } from '../../operations/backup/plan-retention.js'
 import type { SelectionFlags } from '../../operations/backup/selection.js'
@@ -180,7 +181,7 @@ export function toLabels(labels: readonly string[] | undefined): Record<string, 
     (labels ?? []).map((label) => {
       const equals = label.indexOf('=')
       if (equals > 0) return [label.slice(0, equals), label.slice(equals + 1)]
-      throw new OperationError(`--label ${label} has no value`, { exit: 'usage', hint: '--label why=upgrade' })
+      throw new OperationError(shell`--label ${label} has no value`, { exit: 'usage', hint: '--label why=upgrade' })
     }),
   )
 }

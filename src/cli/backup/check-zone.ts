@@ -1,5 +1,6 @@
 /** A time without a zone is in UTC. An operator in another zone may mean the local time, and would then restore the mistake itself. */
 
+import { shell } from '../../engine/client.js'
 import { earlier, later, MINUTE_NS } from '../../engine/index.js'
 import type { BlobStore } from '../../object-store/blob-store.js'
 import { Archive } from '../../operations/backup/archive/archive.js'
@@ -21,7 +22,7 @@ export async function checkZone(store: BlobStore, utcNs: bigint): Promise<string
     const text = `--at needs a zone, because a statement lies between that time in UTC and in local time: ${change.statement}`
     throw new OperationError(`${text}, at ${formatLocal(change.timeNs)}`, {
       exit: 'usage',
-      hint: `use --at ${formatLocal(localNs)} for local time, or --at ${utc} for UTC`,
+      hint: shell`use --at ${formatLocal(localNs)} for local time, or --at ${utc} for UTC`,
     })
   }
   return `--at has no zone, so it means ${utc}, which is ${formatLocal(utcNs)} in local time`

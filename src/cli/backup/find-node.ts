@@ -3,6 +3,7 @@
 import { ClientError } from '../../client/client-error.js'
 import type { ClusterDocument } from '../../client/documents/cluster-documents.js'
 import type { HttpClient } from '../../client/http-client.js'
+import { shell } from '../../engine/client.js'
 import { BackupError } from '../../operations/backup/backup-error.js'
 
 /** What a server says of its place in the cluster. */
@@ -77,7 +78,7 @@ export function isAsked(asked: string, { node, leader }: NodePlace): boolean {
   if (asked === 'leader') return node === leader
   if (asked === 'follower') return leader !== null && node !== leader
   if (isNodeId(asked)) return Number(asked) === node
-  throw new BackupError('usage', `--from-node ${asked} names no node`, {
+  throw new BackupError('usage', shell`--from-node ${asked} names no node`, {
     hint: '--from-node leader, follower or a node ID from hyperbyte cluster status',
   })
 }

@@ -1,5 +1,6 @@
 /** Opens both sides of `backup copy`. The target has the passphrase of the source, unless a flag says otherwise. */
 
+import { shell } from '../../engine/client.js'
 import { BackupError } from '../../operations/backup/backup-error.js'
 import { openRoot, readRoot } from '../../operations/backup/repository/repository-root.js'
 import { openStore } from '../../operations/backup/store/open-store.js'
@@ -31,7 +32,7 @@ export async function openCopyStores(flags: CopyFlagValues) {
   await openRoot(stores.from)
   await openRoot(stores.to).catch((cause) => {
     if (!(cause instanceof BackupError && cause.kind === 'denied')) throw cause
-    const hint = `a copy keeps its old passphrase: give it with --to-passphrase-file, or change it with hyperbyte backup passphrase --repo ${flags.to}`
+    const hint = shell`a copy keeps its old passphrase: give it with --to-passphrase-file, or change it with hyperbyte backup passphrase --repo ${flags.to}`
     throw new BackupError('denied', cause.message, { hint, cause })
   })
   return stores

@@ -1,5 +1,6 @@
 /** Prints the result of `backup create`: as text, and as the document of `--json`. */
 
+import { shell } from '../../engine/client.js'
 import { contentOf } from '../../operations/backup/content-of.js'
 import { formatTimeNs } from '../../operations/backup/set-id.js'
 import { formatBytes } from '../progress/format-quantity.js'
@@ -24,7 +25,7 @@ export function describeCreated({ created, pruned }: Created, flags: PrintFlags)
   if (pruned !== null) lines.push(`removed ${pruned.removed.length} old sets, ${formatBytes(pruned.removedBytes)}`)
   if (pruned !== null && pruned.otherCount > 0) {
     const others = `${pruned.otherCount} of other databases, of copies, or from before a restore`
-    lines.push(`other sets stay: ${others}; see hyperbyte backup list --repo ${flags.repo}`)
+    lines.push(`other sets stay: ${others}; see ${shell`hyperbyte backup list --repo ${flags.repo}`}`)
   }
   return lines.join('\n')
 }

@@ -1,6 +1,6 @@
 /** Prints the result of `restore`: as text, and as the document of `--json`. */
 
-import { pushAll } from '../../engine/client.js'
+import { pushAll, shell } from '../../engine/client.js'
 import type { RestoreRowsOutcome } from '../../operations/restore/restore-outcome.js'
 import { formatBytes, formatCount, formatCounted, formatSeconds } from '../progress/format-quantity.js'
 import type { Restored } from './restored.js'
@@ -36,7 +36,7 @@ export function describeRestored(restored: Restored, isDryRun: boolean): string 
   ]
   if (rowOutcome !== null) pushAll(lines, describeRows(rowOutcome))
   pushAll(lines, describeLacks(restored))
-  if (restored.tierUrl) lines.push(`  start the server with --tier ${restored.tierUrl}`)
+  if (restored.tierUrl) lines.push(shell`  start the server with --tier ${restored.tierUrl}`)
   if (restored.archivedRecords)
     lines.push(`  first archived ${formatCounted(restored.archivedRecords, 'record')} of the old database`)
   if (replaced) lines.push('  the old database has been replaced')

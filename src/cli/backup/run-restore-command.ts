@@ -10,6 +10,7 @@ import type { HttpClient } from '../../client/http-client.js'
 import { RemoteCheckpoint } from '../../client/remote-checkpoint.js'
 import type { Target } from '../../client/target.js'
 import type { DirectoryTarget } from '../../daemon/directory-target.js'
+import { shell } from '../../engine/client.js'
 import {
   type Checkpoint,
   REPLACED_DAYS,
@@ -193,7 +194,7 @@ async function fillDirectory(flags: RestoreFlags, parts: RestoreParts): Promise<
   if (ifExists === 'merge') {
     throw new OperationError('--into copies whole files, so it cannot merge with existing data', {
       exit: 'usage',
-      hint: `--data-dir ${into} --if-exists merge writes the rows into it`,
+      hint: shell`--data-dir ${into} --if-exists merge writes the rows into it`,
     })
   }
   const options = flags.tier === undefined ? null : await readTierOptions(flags.tier, flags)

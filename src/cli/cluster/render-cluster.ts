@@ -8,6 +8,7 @@ import {
 } from '../../client/documents/cluster-documents.js'
 import { closedLinks } from '../../client/verdict/closed-links.js'
 import { formatCopied } from '../../client/verdict/cluster-reasons.js'
+import { shell } from '../../engine/client.js'
 import { textColumns } from '../debug/text-columns.js'
 import { formatBytes, formatSeconds } from '../progress/format-quantity.js'
 
@@ -28,7 +29,7 @@ function replacedNodes({ nodes }: ClusterDocument): string[] {
   return nodes.flatMap(({ id, address }) => {
     const successor = nodes.find((other) => other.id > id && address !== null && other.address === address)
     if (successor === undefined) return []
-    const wayOut = `if node ${id} is lost: hyperbyte cluster remove ${id} --force`
+    const wayOut = shell`if node ${id} is lost: hyperbyte cluster remove ${id} --force`
     return `node ${successor.id} has the address of node ${id}, which still counts as a member; ${wayOut}`
   })
 }

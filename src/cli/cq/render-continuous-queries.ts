@@ -2,7 +2,7 @@
 
 import type { ContinuousQueryState } from '../../client/sections/continuous-query-section.js'
 import { UNKNOWN } from '../../client/text/format-number.js'
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 import { type ListColumn, type ListOptions, renderList, terminalWidth } from '../output/list-table.js'
 
 const COLUMNS: readonly ListColumn<ContinuousQueryState>[] = [
@@ -33,7 +33,7 @@ function stateOf({ lastError, failedIntervals, okCount }: ContinuousQueryState):
 
 function failureLines({ database, name, lastError, failingSince, failedIntervals }: ContinuousQueryState): string[] {
   const since = failingSince === null ? '' : ` since ${formatTime(failingSince)}`
-  const command = `hyperbyte cq run ${quoteForShell(name)} -d ${quoteForShell(database)}`
+  const command = shell`hyperbyte cq run ${name} -d ${database}`
   const lines = [
     ...(lastError === null ? [] : [`  fails${since}: ${lastError}`]),
     ...failedIntervals.map(({ start, end, error }) => `  not computed from ${start} to ${end}: ${error}`),

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { DebugDamage } from '../../client/documents/debug-documents.js'
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 
 export interface CopyPlaces {
   /** Directory or address of the last backup; null when there is none. */
@@ -35,8 +35,7 @@ export function copyCommands(
     `${isHere ? `the backups in ${repository} have` : 'a backup may have'} ${files(found.length)}:`,
     // The folder of a cold file is gone.
     ...found.map(({ blob, target }) => {
-      const [folder, from, to] = [dirname(target), blob, target].map((name) => quoteForShell(name))
-      return `  mkdir -p ${folder} && cp ${from} ${to}`
+      return shell`  mkdir -p ${dirname(target)} && cp ${blob} ${target}`
     }),
   ]
 }

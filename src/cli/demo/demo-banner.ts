@@ -5,7 +5,7 @@ import path from 'node:path'
 import { ConfigError } from '../../config/load-config.js'
 import { readConnection } from '../../config/read-config.js'
 import { type BannerFacts, consoleAddress } from '../../daemon/banner.js'
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 import { HOST_DEFAULT } from '../flags/connection-flags.js'
 
 const MONTH = 'SELECT max(celsius) FROM temperature WHERE time > now() - 30d GROUP BY time(6h), room'
@@ -13,7 +13,7 @@ const LIVE = 'SELECT mean(usage) FROM cpu WHERE time > now() - 10m GROUP BY time
 
 export function demoBanner({ version, url, postgresUrl, dataDir }: BannerFacts): string {
   const program = programName()
-  const host = url === HOST_DEFAULT && !isHostConfigured() ? '' : ` --host ${quoteForShell(url)}`
+  const host = url === HOST_DEFAULT && !isHostConfigured() ? '' : shell` --host ${url}`
   return `
   hyperbyte ${version} · DEMO: data in ${dataDir}, removed on exit
   console        ${consoleAddress(url)}
@@ -39,7 +39,7 @@ function programName(): string {
   const isInstalled = PATH.split(path.delimiter).some((folder) => existsSync(path.join(folder, 'hyperbyte')))
   if (isInstalled && npmDirectory === undefined) return 'hyperbyte'
   const relative = path.relative(npmDirectory ?? '.', process.argv[1])
-  return `node ${quoteForShell(relative.startsWith('..') ? process.argv[1] : relative)}`
+  return shell`node ${relative.startsWith('..') ? process.argv[1] : relative}`
 }
 
 /** Whether a command without `--host` may reach another server. */

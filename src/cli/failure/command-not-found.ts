@@ -3,7 +3,7 @@
 import type { Hook } from '@oclif/core'
 import { withoutPassword } from '../../client/address-login.js'
 import { maskFor } from '../../client/text/mask-controls.js'
-import { quoteForShell, suggestName } from '../../engine/client.js'
+import { shell, suggestName } from '../../engine/client.js'
 
 const UNKNOWN_COMMAND = 127
 
@@ -46,7 +46,7 @@ export function explainUnknownCommand(typed: string, commands: readonly string[]
     const [source, target = 'URL'] = addresses.map(withoutPassword)
     return {
       message: 'backfill takes the servers as --source and --to',
-      hint: `hyperbyte backfill run --source ${source} --to ${target}`,
+      hint: shell`hyperbyte backfill run --source ${source} --to ${target}`,
     }
   }
   const words = typed.split(' ')
@@ -56,7 +56,7 @@ export function explainUnknownCommand(typed: string, commands: readonly string[]
   if (commands.includes(owner)) {
     return {
       message: `${owner} takes the repository as --repo`,
-      hint: `hyperbyte ${owner} --repo ${quoteForShell(repository)}`,
+      hint: shell`hyperbyte ${owner.split(' ')} --repo ${repository}`,
     }
   }
   const near = suggestName(typed, commands)

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { ClientError, type ClientErrorKind } from '../../client/client-error.js'
 import { NO_CLUSTER } from '../../client/documents/cluster-documents.js'
 import { WITHOUT_MAJORITY } from '../../client/verdict/ways-out.js'
+import { shell } from '../../engine/client.js'
 import type { ErrorCode, HyperbyteError } from '../../engine/index.js'
 import { BackupError, type BackupErrorKind } from '../../operations/backup/backup-error.js'
 import { Interruption } from '../../operations/interruption.js'
@@ -120,10 +121,11 @@ function hintOfClientError({ kind, host, hint, message, status }: ClientError): 
     return 'mount that disk or move the directory back, or restart the server'
   if (message.includes('check tier.url'))
     return 'hyperbyte tier status shows the tier.url in use; a change needs a restart'
-  if (status === 503) return `try again later; hyperbyte debug status --host ${host ?? 'URL'} shows what is wrong`
+  if (status === 503) return shell`try again later; hyperbyte debug status --host ${host ?? 'URL'} shows what is wrong`
   if (kind === 'unreachable' && message.endsWith('the connection was closed'))
-    return `is the server running? It also drops a client that reads nothing for 30 s. Try hyperbyte ping --host ${host ?? 'URL'} --ready --wait 30s`
-  if (kind === 'unreachable') return `is the server running? hyperbyte ping --host ${host ?? 'URL'} --ready --wait 30s`
+    return shell`is the server running? It also drops a client that reads nothing for 30 s. Try hyperbyte ping --host ${host ?? 'URL'} --ready --wait 30s`
+  if (kind === 'unreachable')
+    return shell`is the server running? hyperbyte ping --host ${host ?? 'URL'} --ready --wait 30s`
   return null
 }
 

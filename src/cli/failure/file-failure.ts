@@ -2,6 +2,7 @@
 
 import { accessSync, constants } from 'node:fs'
 import { dirname } from 'node:path'
+import { shell } from '../../engine/client.js'
 import type { ExitName } from './exit-codes.js'
 import { OperationError } from './operation-error.js'
 
@@ -28,7 +29,7 @@ export function fileFailure(verb: 'read' | 'write', path: string, cause: unknown
   const { code, message } = cause as NodeJS.ErrnoException
   const { exit, text, hint } = REASONS.get(code ?? '') ?? { exit: 'failed' as const, text: null, hint: undefined }
   const missingHint =
-    verb === 'read' ? `does it exist? ls -ld ${path}` : `create its directory: mkdir -p ${dirname(path)}`
+    verb === 'read' ? shell`does it exist? ls -ld ${path}` : shell`create its directory: mkdir -p ${dirname(path)}`
   const advice = hint ?? (exit === 'missing' ? missingHint : undefined)
   return new OperationError(`cannot ${verb} ${path}: ${text ?? message}`, {
     exit,

@@ -8,6 +8,7 @@ import { Flags } from '@oclif/core'
 import { type AddressLogin, loginOf, withoutLogin } from '../../client/address-login.js'
 import { decodeSecretFile } from '../../client/decode-login.js'
 import type { ClientOptions, Credentials } from '../../client/http-client.js'
+import { shell } from '../../engine/client.js'
 import type { Consistency } from '../../engine/index.js'
 import { fileFailure } from '../failure/file-failure.js'
 import { OperationError } from '../failure/operation-error.js'
@@ -217,7 +218,7 @@ function readAuthority(path: string): string {
   if (text.includes('-----BEGIN CERTIFICATE-----')) return text
   throw new OperationError(`${path} has no certificate in PEM format`, {
     exit: 'usage',
-    hint: `convert a DER certificate with: openssl x509 -inform der -in ${path} -out ${path}.pem`,
+    hint: shell`convert a DER certificate with: openssl x509 -inform der -in ${path} -out ${path}.pem`,
   })
 }
 

@@ -3,6 +3,7 @@
  * "quoted" text keep their type and their digits; everything else is text.
  */
 
+import { shell } from '../../engine/client.js'
 import { OperationError } from '../failure/operation-error.js'
 
 const JSON_SCALAR = /^(true|false|-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?)$/
@@ -18,7 +19,7 @@ export function parseSqlParams(params: readonly string[]): string {
   const list = Array.from({ length: values.size }, (_, i) => {
     const json = values.get(String(i + 1))
     if (json !== undefined) return json
-    throw new OperationError(`--param ${i + 1}=VALUE is missing`, {
+    throw new OperationError(shell`--param ${i + 1}=VALUE is missing`, {
       exit: 'usage',
       hint: 'in SQL, parameters are $1, $2, …',
     })
@@ -46,7 +47,10 @@ function parseParam(param: string): [name: string, json: string] {
   const equals = param.indexOf('=')
   if (equals < 1) {
     const lack = equals === 0 ? 'name' : 'value'
-    throw new OperationError(`--param ${param} has no ${lack}`, { exit: 'usage', hint: '--param host=server01' })
+    throw new OperationError(`${shell`--param ${param}`} has no ${lack}`, {
+      exit: 'usage',
+      hint: '--param host=server01',
+    })
   }
   return [param.slice(0, equals), toJson(param.slice(equals + 1))]
 }

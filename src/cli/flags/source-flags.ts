@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs'
 import { Flags } from '@oclif/core'
 import { HttpClient } from '../../client/http-client.js'
+import { shell } from '../../engine/client.js'
 import type { Consistency, TimeRange } from '../../engine/index.js'
 import { OperationError } from '../failure/operation-error.js'
 import { talk } from '../talk/talk.js'
@@ -174,7 +175,7 @@ export async function withSource<T>(
   run: (source: HttpClient) => Promise<T>,
 ): Promise<T> {
   if (isSourcePath(url)) {
-    throw new OperationError(`--source ${url} is a path, not the address of a running InfluxDB`, {
+    throw new OperationError(shell`--source ${url} is a path, not the address of a running InfluxDB`, {
       exit: 'usage',
       hint: "give --source http://HOST:8086; hyperbyte backfill run reads InfluxDB's files, and backfill load reads dumps and exports",
     })

@@ -6,6 +6,7 @@ import { connect } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { resolve } from 'node:path'
 import { ownerSocketOf } from '../../daemon/auth/owner-socket.js'
+import { shell } from '../../engine/client.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import { OperationError } from '../failure/operation-error.js'
 import type { TargetFlagValues } from '../open-target.js'
@@ -48,7 +49,7 @@ export function toScope(flags: GoFlags<typeof SHARED_FLAGS>, args: readonly stri
 export async function findServer(host = ''): Promise<TargetFlagValues> {
   if (!(await isThisMachine(host.replace(/:\d*$/, '').replace(/^\[(.*)\]$/, '$1')))) {
     throw usageError(
-      `-host ${host} is another machine or container, and the server has no backup port`,
+      shell`-host ${host} is another machine or container, and the server has no backup port`,
       "omit -host, and run the command in the server's container, or in one that mounts its volume. hyperbyte backup and hyperbyte restore work over HTTP",
     )
   }

@@ -5,7 +5,7 @@ import { homedir, tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { listOwnDatabases, listPolicies } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
-import { quoteName, type TimeRange } from '../../engine/client.js'
+import { quoteName, shell, type TimeRange } from '../../engine/client.js'
 import { formatTime } from '../../engine/index.js'
 import { exportDatabase } from '../../operations/transfer/export-database.js'
 import { OutputFile } from '../../operations/transfer/output-file.js'
@@ -72,7 +72,7 @@ export async function runExport(words: readonly string[]): Promise<void> {
 function pathOf(out = join(homedir(), '.influxdb/export')): string | null {
   if (['-', '/dev/stdout', '/dev/fd/1', '/proc/self/fd/1'].includes(out)) return null
   if (statSync(out, { throwIfNoEntry: false })?.isFile() ?? true) return resolve(out)
-  throw usageError(`-out ${out} is not a regular file`, 'name a file, or write to stdout with -out -')
+  throw usageError(shell`-out ${out} is not a regular file`, 'name a file, or write to stdout with -out -')
 }
 
 async function findTarget(): Promise<TargetFlagValues> {

@@ -11,7 +11,7 @@ import { listDatabases, listMeasurements } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
 import { maskFor } from '../../client/text/mask-controls.js'
 import { inputsNeedingConsent, listenerOf } from '../../config/inputs/load-inputs.js'
-import { quoteForShell, replaceFile } from '../../engine/client.js'
+import { replaceFile, shell } from '../../engine/client.js'
 import { type Database, isDataDirectory, syncPath } from '../../engine/index.js'
 import { readMetadata } from '../../operations/restore/log-pieces.js'
 import { restoreRows } from '../../operations/restore/restore-rows.js'
@@ -59,7 +59,7 @@ export async function runRestore(words: readonly string[]): Promise<void> {
   const { dataDir } = findVolume()
   const request = [scope, flags.newdb, flags.newrp, Boolean(flags.metadir)]
   const notePath = notePathOf(dataDir, isOnline ? 'online' : 'offline', request)
-  const command = ['influxd', 'restore', ...words.slice(0, -1), scope.folder].map(quoteForShell).join(' ')
+  const command = shell`influxd restore ${[...words.slice(0, -1), scope.folder]}`
   const call = { notePath, command, earlier: readNote(notePath), ...flags, ...scope }
   const scratch = await mkdtemp(join(tmpdir(), 'hyperbyte-restore-'))
   try {
@@ -173,7 +173,7 @@ async function writeBackups(target: Target, backups: readonly ChosenBackup[], jo
   if (earlier && earlier.stamp !== stamp) {
     throw new OperationError(`the interrupted restore has read the backup ${earlier.stamp}, and not ${stamp}`, {
       exit: 'conflict',
-      hint: `put that backup back. Or remove ${quoteForShell(notePath)}, and drop ${earlier.databases.join(', ')}`,
+      hint: `put that backup back. Or ${shell`remove ${notePath}`}, and drop ${earlier.databases.join(', ')}`,
     })
   }
   const databases = [...new Set(backups.flatMap((backup) => backup.databases.map((name) => job.newdb ?? name)))]

@@ -1,5 +1,6 @@
 /** `--max-errors 100` or `1%`: an import stops when more lines or rows are refused. */
 
+import { shell } from '../../engine/client.js'
 import { OperationError } from '../failure/operation-error.js'
 
 /** A share is checked only after so many lines or rows, because one error among the first few is a large share. */
@@ -10,7 +11,7 @@ export function parseErrorLimit(text: string | undefined): (readCount: number, r
   if (text === undefined) return () => {}
   const match = /^(\d+(?:\.\d+)?)(%)?$/.exec(text)
   if (match === null) {
-    throw new OperationError(`--max-errors ${text} is neither a count nor a share`, {
+    throw new OperationError(shell`--max-errors ${text} is neither a count nor a share`, {
       exit: 'usage',
       hint: '--max-errors 100 or 1%',
     })
@@ -21,9 +22,12 @@ export function parseErrorLimit(text: string | undefined): (readCount: number, r
     if (isShare && readCount < SHARE_AFTER_COUNT) return
     const isOver = isShare ? rejectedCount > (readCount * limit) / 100 : rejectedCount > limit
     if (!isOver) return
-    throw new OperationError(`${rejectedCount} of ${readCount} were refused, more than --max-errors ${text}`, {
-      exit: 'failed',
-      hint: '--errors-file FILE keeps them with the reasons; a larger --max-errors imports the rest',
-    })
+    throw new OperationError(
+      `${rejectedCount} of ${readCount} were refused, more than ${shell`--max-errors ${text}`}`,
+      {
+        exit: 'failed',
+        hint: '--errors-file FILE keeps them with the reasons; a larger --max-errors imports the rest',
+      },
+    )
   }
 }

@@ -58,6 +58,6 @@ export function formatOfFile(path: string): FileFormat {
   if (evident !== null) return evident
   throw new OperationError(`the name ${path} does not show the format of the file, nor does its content`, {
     exit: 'usage',
-    hint: endingOf(path) === 'xls' ? 'save it as .xlsx or CSV' : `add --format ${FILE_FORMATS.join('|')}`,
+    hint: endingOf(path) === 'xls' ? 'save it as .xlsx or CSV' : `add --format with one of ${FILE_FORMATS.join(', ')}`,
   })
 }

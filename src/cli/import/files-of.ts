@@ -2,6 +2,7 @@
 
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { shell } from '../../engine/client.js'
 import { OperationError } from '../failure/operation-error.js'
 import { refuseInfluxFiles } from '../refuse-influx-files.js'
 import { type FileFormat, formatOfName } from './file-format.js'
@@ -34,6 +35,6 @@ function filesIn(directory: string, format: FileFormat | null): string[] {
   refuseInfluxFiles(directory)
   throw new OperationError(`the directory ${directory} has no ${format ?? ''} files to import`.replace('  ', ' '), {
     exit: 'usage',
-    hint: `name the files and their format: hyperbyte import ${join(directory, '*')} --format ${format ?? 'csv'}`,
+    hint: shell`name the files and their format: hyperbyte import ${join(directory, '/')}* --format ${format ?? 'csv'}`,
   })
 }

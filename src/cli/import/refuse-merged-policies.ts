@@ -2,7 +2,7 @@
 
 import { dirname, resolve } from 'node:path'
 import { ENDLESS, printPolicy } from '../../client/ensure-policy.js'
-import { quoteForShell, quoteName } from '../../engine/client.js'
+import { quoteName, shell } from '../../engine/client.js'
 import { type PolicyNote, readPolicyNote } from '../../operations/transfer/policy-note.js'
 import { parsePolicySettings } from '../../operations/transfer/policy-settings.js'
 import { OperationError } from '../failure/operation-error.js'
@@ -50,8 +50,7 @@ export function refuseMergedPolicies({ paths, files, database, rp, dataDir }: Ta
       resumeCommand(['query', ...place, '-e', statement]),
     ),
     ...[...notes].map(
-      ([directory, { name }]) =>
-        `${resumeCommand(others, { drop: ['--rp'] })} --rp ${quoteForShell(name)} ${quoteForShell(directory)}`,
+      ([directory, { name }]) => `${resumeCommand(others, { drop: ['--rp'] })} ${shell`--rp ${name} ${directory}`}`,
     ),
   ]
   throw new OperationError(

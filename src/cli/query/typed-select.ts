@@ -6,7 +6,7 @@
 import { parseBindParams } from '../../client/codec/parse-bind-params.js'
 import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { QueryCall, Target } from '../../client/target.js'
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 import { type FieldType, parseQuery, printStatement, type Statement } from '../../engine/index.js'
 import { OperationError } from '../failure/operation-error.js'
 
@@ -26,7 +26,7 @@ const FIELD_TYPES: ReadonlySet<string> = new Set<FieldType>(['float', 'integer',
 export function parseTypedSelect(call: QueryCall, format: TypedFormat): SelectStatement {
   const [statement, second] = parseQuery(call.text, parseBindParams(call.paramsJson))
   if (statement?.kind !== 'select' || statement.target !== null || second !== undefined) {
-    throw new OperationError(`--format ${format} needs exactly one SELECT`, {
+    throw new OperationError(shell`--format ${format} needs exactly one SELECT`, {
       exit: 'usage',
       hint: '--format jsonl accepts any statements; SELECT … INTO stores its rows itself',
     })
@@ -55,7 +55,7 @@ export function checkPoints(select: SelectStatement): void {
   }
   if (select.dimensions.some(({ kind }) => kind === 'wildcard')) return
   const whole = printStatement({ ...select, dimensions: [{ kind: 'wildcard', type: null }] })
-  throw refuse('without GROUP BY * the rows have no tags', `-e ${quoteForShell(whole)}`)
+  throw refuse('without GROUP BY * the rows have no tags', shell`-e ${whole}`)
 }
 
 function refuse(reason: string, hint: string): OperationError {

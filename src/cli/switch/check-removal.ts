@@ -5,7 +5,7 @@
 
 import { resolve } from 'node:path'
 import type { LoadedConfig } from '../../config/loaded-config.js'
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 import { formatTimeNs } from '../../operations/backup/set-id.js'
 import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
 import type { InfluxFiles } from '../../operations/influx-files/influx-files.js'
@@ -65,7 +65,7 @@ export async function checkRemoval(config: LoadedConfig, { influxDir, settle }: 
   if (settle !== undefined) findings.unshift(`${settle} is not the ID of their present state`)
   throw new OperationError(["do not delete InfluxDB's files yet:", ...findings].join('\n  '), {
     exit: 'mismatch',
-    hint: `when this server has all that you want to keep, repeat this check with --settle ${id}`,
+    hint: shell`when this server has all that you want to keep, repeat this check with --settle ${id}`,
   })
 }
 
@@ -110,8 +110,8 @@ async function planBackfills(
       to,
       ...{ 'on-type-conflict': 'keep', state: `backfill-${stateId}/${id}` },
     }
-    const words = Object.entries(flags).flatMap(([flag, value]) => (value ? `--${flag} ${quoteForShell(value)}` : []))
-    commands.push(`  hyperbyte backfill run ${words.join(' ')}`)
+    const words = Object.entries(flags).flatMap(([flag, value]) => (value ? [`--${flag}`, value] : []))
+    commands.push(shell`  hyperbyte backfill run ${words}`)
   }
   return commands.sort()
 }

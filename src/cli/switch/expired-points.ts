@@ -1,6 +1,6 @@
 /** Says that a switch leaves out expired points, and how to keep them. */
 
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 import type { InfluxPlace } from '../../operations/influx-files/influx-files.js'
 import { sourceOfVersion1 } from '../../operations/influx-files/recognise-influx-files.js'
 
@@ -17,6 +17,6 @@ export function explainExpiry(warning: string, place: InfluxPlace): string {
 
 export function keepCommand({ path, walPath, metaPath }: InfluxPlace): string {
   const flags = Object.entries({ source: sourceOfVersion1(path), 'source-wal': walPath, 'source-meta': metaPath })
-  const words = flags.flatMap(([flag, value]) => (value ? `--${flag} ${quoteForShell(value)}` : []))
-  return `\`hyperbyte backfill run ${words.join(' ')} --to URL ${FLAG}\``
+  const words = flags.flatMap(([flag, value]) => (value ? [`--${flag}`, value] : []))
+  return shell`\`hyperbyte backfill run ${words} --to URL ${FLAG}\``
 }

@@ -3,6 +3,7 @@
 import { join, relative, resolve, sep } from 'node:path'
 import type { InfluxFolders } from '../../config/influx-file.js'
 import type { LoadedConfig } from '../../config/loaded-config.js'
+import { shell } from '../../engine/client.js'
 import { findInfluxFiles } from '../../operations/influx-files/find-influx-files.js'
 import type { InfluxFiles, InfluxPlace } from '../../operations/influx-files/influx-files.js'
 import { layoutOf, recogniseInfluxFiles } from '../../operations/influx-files/recognise-influx-files.js'
@@ -35,7 +36,7 @@ const HINT =
 
 export async function findSource({ influxDir, dataDir }: Directories, settings: SourceSettings): Promise<SwitchSource> {
   if (!statOf(influxDir)?.isDirectory()) {
-    throw new OperationError(`--from-influxdb ${influxDir} is not a directory`, { exit: 'missing', hint: HINT })
+    throw new OperationError(shell`--from-influxdb ${influxDir} is not a directory`, { exit: 'missing', hint: HINT })
   }
   if (settings.version2) return await findVersion2({ influxDir, dataDir }, settings.version2)
   const place = placeOf(influxDir, settings.influxFolders ?? {})
@@ -127,12 +128,15 @@ function placeOf(influxDir: string, folders: InfluxFolders): InfluxPlace {
   const usual = join(influxDir, 'data')
   const data = resolve(folders['data.dir'] ?? usual)
   if (data !== usual && !liesIn(data, influxDir)) {
-    throw new OperationError(`InfluxDB's settings put its data in ${data}, outside --from-influxdb ${influxDir}`, {
-      exit: 'usage',
-      hint:
-        'name the directory that has it; in a container, set HYPERBYTE_FROM_INFLUXDB to that volume, and HYPERBYTE_DATA_DIR to a new folder in it. ' +
-        'If the files have moved, set INFLUXDB_DATA_DIR, INFLUXDB_DATA_WAL_DIR and INFLUXDB_META_DIR',
-    })
+    throw new OperationError(
+      `InfluxDB's settings put its data in ${data}, outside ${shell`--from-influxdb ${influxDir}`}`,
+      {
+        exit: 'usage',
+        hint:
+          'name the directory that has it; in a container, set HYPERBYTE_FROM_INFLUXDB to that volume, and HYPERBYTE_DATA_DIR to a new folder in it. ' +
+          'If the files have moved, set INFLUXDB_DATA_DIR, INFLUXDB_DATA_WAL_DIR and INFLUXDB_META_DIR',
+      },
+    )
   }
   // influxd creates its WAL with the first shard. If shards lack their WAL or metadata, the listing reports that.
   const partOf = (name: string, path: string | undefined) => {

@@ -9,7 +9,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
-import { quoteName, quoteText } from '../../engine/client.js'
+import { quoteName, quoteText, shell } from '../../engine/client.js'
 import { namesIn, statOf } from '../../operations/influx-files/source-disk.js'
 import { OperationError } from '../failure/operation-error.js'
 import { type MetaCommand, parseMetaCommand } from '../shell/meta-command.js'
@@ -66,7 +66,7 @@ export function planSetup(
 /** Only the default folder may be missing. */
 export function findInitDir(initDir: string | undefined): string {
   if (initDir === undefined || statOf(initDir)?.isDirectory()) return initDir ?? INIT_DIR
-  throw new OperationError(`--init-dir ${initDir} is not a directory`, {
+  throw new OperationError(shell`--init-dir ${initDir} is not a directory`, {
     exit: 'missing',
     hint: 'name the folder with the init files; only the first start runs them',
   })

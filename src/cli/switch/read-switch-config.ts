@@ -10,7 +10,7 @@ import { type InfluxdSettings, readInfluxdSettings, toOptions } from '../../conf
 import { ConfigError } from '../../config/load-config.js'
 import type { LoadedConfig } from '../../config/loaded-config.js'
 import { type ReadConfigOptions, readConfig } from '../../config/read-config.js'
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 import { storesVersion2 } from '../../engine/index.js'
 import {
   BOLT_NAME,
@@ -86,7 +86,7 @@ async function findVersion2(
 
 /** `influxd upgrade` leaves the files and the `influxdb.conf` of 1.x, so neither tells which version has run last. */
 function askForVersion(influxDir: string, bolt: string, data = join(influxDir, 'data')): OperationError {
-  const set = (name: string, path: string) => `${name}=${quoteForShell(resolve(path))}`
+  const set = (name: string, path: string) => shell`${name}=${resolve(path)}`
   const ofVersion2 = `${set('INFLUXD_BOLT_PATH', bolt)} ${set('INFLUXD_ENGINE_PATH', join(dirname(bolt), 'engine'))}`
   return new OperationError(
     `${influxDir} has the files of InfluxDB 1.x and of 2.x, so one setting must name the version`,

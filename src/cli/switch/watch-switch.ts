@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { SwitchTrouble } from '../../client/documents/debug-documents.js'
 import type { LoadedConfig } from '../../config/loaded-config.js'
 import type { SwitchWatch } from '../../daemon/status/switch-troubles.js'
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 import { findUnfinishedRestores } from '../../operations/restore/unfinished-restores.js'
 import { checkLifetime } from '../../operations/switch/check-lifetime.js'
 import { findSourceChanges } from '../../operations/switch/find-source-changes.js'
@@ -88,7 +88,7 @@ export async function watchSwitch(
 
 /** A new mount would hide the data that the directory has by now. */
 export function directoryTroubles(config: LoadedConfig, influxDir: string | undefined): SwitchTrouble[] {
-  const save = `docker cp -a CONTAINER:${quoteForShell(resolve(config.values['data.dir']))} ./hyperbyte`
+  const save = shell`docker cp -a CONTAINER:${resolve(config.values['data.dir'])} ./hyperbyte`
   return findTemporaryDirectory(config, influxDir).map((trouble) => ({
     ...trouble,
     hint: `stop the container without removing it, and run ${save}. Then ${trouble.hint}`,

@@ -1,5 +1,6 @@
 /** Tasks whose due runs wait too long: for a free place, or behind their own earlier runs. */
 
+import { shell } from '../../engine/client.js'
 import type { Engine } from '../../engine/index.js'
 import { count, listOf, object, type Shape, text } from '../documents/read-shape.js'
 import { metricGroup } from './metric-group.js'
@@ -36,7 +37,7 @@ export const lateTaskSection = {
       code: 'task_late',
       severity: 'warning',
       text: `task ${name} is ${delayS} s late`,
-      hint: `hyperbyte task show ${id} has its runs, and SHOW QUERIES the scripts that run now; shorten long tasks, or run them less often`,
+      hint: shell`hyperbyte task show ${id} has its runs, and SHOW QUERIES the scripts that run now; shorten long tasks, or run them less often`,
     })),
   places: { task_late: ['task_late', 'log'] },
 } satisfies Section<readonly LateTask[]>

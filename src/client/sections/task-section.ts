@@ -1,6 +1,6 @@
 /** The status of tasks. One whose last run has failed is a warning. One that works again, and has left a time out, is a notice. */
 
-import { formatTime } from '../../engine/client.js'
+import { formatTime, shell } from '../../engine/client.js'
 import { flag, listOf, object, type Shape, text } from '../documents/read-shape.js'
 import { metricGroup } from './metric-group.js'
 import type { Section, SectionSources } from './section.js'
@@ -54,7 +54,7 @@ export const taskSection = {
         code: 'task_fails',
         severity: 'warning',
         text: `task ${name} fails: ${error}`,
-        hint: `hyperbyte task show ${id} has its script and its runs`,
+        hint: shell`hyperbyte task show ${id} has its script and its runs`,
       })),
   notices: (tasks, time) =>
     tasks
@@ -62,7 +62,7 @@ export const taskSection = {
       .map(({ id, name, scheduledFor, error }) => ({
         code: 'task_gap',
         text: `task ${name} has no result for ${scheduledFor}, and perhaps for earlier times: ${error}`,
-        hint: `while its points exist, run hyperbyte task run ${id} --at ${scheduledFor}`,
+        hint: shell`while its points exist, run hyperbyte task run ${id} --at ${scheduledFor}`,
       })),
   places: { task_fails: ['task_fails', 'log'], task_gap: ['task_gap', 'log'] },
 } satisfies Section<readonly FailedTask[]>

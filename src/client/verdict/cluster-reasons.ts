@@ -1,5 +1,6 @@
 /** Finds the troubles of a cluster as a whole: nodes that are away, join or differ, and a missing quorum or leader. Pure. */
 
+import { shell } from '../../engine/client.js'
 import {
   CLOCK_MS_MAX,
   type ClusterDocument,
@@ -103,7 +104,7 @@ function quorumReasons(
 function hintOfAway({ id, address, refusal }: ClusterNodeDocument, nodes: readonly ClusterNodeDocument[]): string {
   const successor = address === null ? undefined : nodes.find((one) => one.id !== id && one.address === address)
   if (successor !== undefined) {
-    return `node ${successor.id} has its address now; if it does not come back: hyperbyte cluster remove ${id} --force`
+    return shell`node ${successor.id} has its address now; if it does not come back: hyperbyte cluster remove ${id} --force`
   }
   if (refusal?.includes('belong to different clusters')) {
     return `start it with its own directory; if that is lost or was emptied: ${replacementHint(id)}`

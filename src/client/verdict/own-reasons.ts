@@ -1,6 +1,6 @@
 /** Finds the troubles of the server that answers: its disk, data, clock, certificate and backups. Pure. */
 
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 import { describeEnd, RENEWAL_HINT } from '../documents/certificate-end.js'
 import type { VerdictFacts } from '../documents/debug-documents.js'
 import type { Section, Trouble } from '../sections/section.js'
@@ -48,7 +48,7 @@ function engineReasons(server: VerdictFacts): Trouble[] {
   const add = (code: string, severity: Trouble['severity'], text: string, hint: string) =>
     reasons.push({ code, severity, text, hint })
   if (stats.is_read_only === true) {
-    const hint = `check the disk: hyperbyte doctor --data-dir ${quoteForShell(data_dir)}`
+    const hint = shell`check the disk: hyperbyte doctor --data-dir ${data_dir}`
     add('read_only', 'critical', describeReadOnly(server), hint)
   }
   if (damage) {

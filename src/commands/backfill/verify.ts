@@ -13,7 +13,7 @@ import { targetFlags } from '../../cli/open-target.js'
 import { ProgressReporter, progressFlags } from '../../cli/progress/progress-reporter.js'
 import { connectionFlagsOf } from '../../cli/resume-command.js'
 import { runInterruptible } from '../../cli/run-interruptible.js'
-import { formatTime } from '../../engine/client.js'
+import { formatTime, shell } from '../../engine/client.js'
 import type { Verification } from '../../operations/backfill/verify-backfill.js'
 
 export default class BackfillVerify extends BaseCommand {
@@ -99,5 +99,5 @@ function parseShare(text: string): number {
   const match = /^(\d+(?:\.\d+)?)%$/.exec(text)
   const share = match === null ? Number.NaN : Number(match[1]) / 100
   if (share >= 0 && share <= 1) return share
-  throw new OperationError(`--sample ${text} is not a share`, { exit: 'usage', hint: '--sample 10%' })
+  throw new OperationError(shell`--sample ${text} is not a share`, { exit: 'usage', hint: '--sample 10%' })
 }

@@ -10,6 +10,7 @@ import { type ListColumn, listFlags, renderList, terminalWidth } from '../../cli
 import { formatAge, formatBytes } from '../../cli/progress/format-quantity.js'
 import { talk } from '../../cli/talk/talk.js'
 import { formatDay } from '../../client/text/format-number.js'
+import { shell } from '../../engine/client.js'
 import type { ListedSet } from '../../operations/backup/list-sets.js'
 import { isSafetySet } from '../../operations/backup/repository/manifest.js'
 import { CLOCK_TOLERANCE_MS, formatTimeNs } from '../../operations/backup/set-id.js'
@@ -59,7 +60,7 @@ EXIT CODES
     const chains = await listChains(repository, tree.chains)
     const archive = chains.map((chain) => print.chainDocument(chain, tree))
     if (flags.changes) {
-      const hint = `hyperbyte backup --repo ${flags.repo} --log saves the newest changes`
+      const hint = shell`hyperbyte backup --repo ${flags.repo} --log saves the newest changes`
       if (chains.length === 0)
         throw new OperationError(`${flags.repo} has no archive of the WAL`, { exit: 'missing', hint })
       const changes = await listChanges(repository, tree, (reason) => {
@@ -187,9 +188,9 @@ function columnsOf(repo: string, nowMs: number, originOf: (set: ListedSet) => st
       align: 'left',
       rank: 9,
       cell: (set) => {
-        if (set.state === 'partial') return `run: hyperbyte backup prune --repo ${repo} --partial`
+        if (set.state === 'partial') return shell`run: hyperbyte backup prune --repo ${repo} --partial`
         return isAhead(set, nowMs)
-          ? `wrong clock; after a later backup: hyperbyte backup prune --repo ${repo} --set ${set.id}`
+          ? shell`wrong clock; after a later backup: hyperbyte backup prune --repo ${repo} --set ${set.id}`
           : (originOf(set) ?? '')
       },
     },

@@ -9,6 +9,7 @@ import { serverFlags } from '../../cli/flags/connection-flags.js'
 import { withClient } from '../../cli/open-client.js'
 import { formatSeconds } from '../../cli/progress/format-quantity.js'
 import type { ClusterDocument, ClusterNodeDocument } from '../../client/documents/cluster-documents.js'
+import { shell } from '../../engine/client.js'
 
 /** The node that leaves waits for the others at most half of this. */
 const REMOVE_MS_MAX = 60_000
@@ -43,7 +44,7 @@ EXIT CODES
       if (silence !== null && !flags.force) {
         throw new OperationError(`node ${args.node} ${silence}: records that only it has would be lost`, {
           exit: 'conflict',
-          hint: `start it again, or give them up: hyperbyte cluster remove ${args.node} --force`,
+          hint: shell`start it again, or give them up: hyperbyte cluster remove ${args.node} --force`,
         })
       }
       const loss = silence === null ? '' : ', and give up records that only it has'

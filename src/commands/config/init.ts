@@ -6,6 +6,7 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { fileFailure } from '../../cli/failure/file-failure.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
 import { readStartConfig } from '../../cli/flags/config-flags.js'
+import { shell } from '../../engine/client.js'
 
 export default class ConfigInit extends BaseCommand {
   static override summary = 'Write a configuration file to start from'
@@ -78,7 +79,7 @@ function writeNewFile(path: string, text: string, isReplacing: boolean): void {
     if ((cause as NodeJS.ErrnoException).code !== 'EEXIST') throw fileFailure('write', path, cause)
     throw new OperationError(`${path} exists`, {
       exit: 'conflict',
-      hint: `hyperbyte config init ${path} --force`,
+      hint: shell`hyperbyte config init ${path} --force`,
       cause,
     })
   }

@@ -11,6 +11,7 @@ import { targetFlags } from '../../cli/open-target.js'
 import { type ListOptions, listShapeFlags } from '../../cli/output/list-table.js'
 import { formatBytes } from '../../cli/progress/format-quantity.js'
 import type { DebugLog } from '../../client/documents/debug-documents.js'
+import { shell } from '../../engine/client.js'
 import type { RepairOutcome } from '../../engine/index.js'
 
 export default class DebugWal extends BaseCommand {
@@ -50,7 +51,7 @@ EXIT CODES
     const { flags } = await this.parse(DebugWal)
     const { from = '0', type } = flags
     if (!/^\d{1,18}$/.test(from)) {
-      throw new OperationError(`--from ${from} is not the sequence of a record`, { exit: 'usage' })
+      throw new OperationError(shell`--from ${from} is not the sequence of a record`, { exit: 'usage' })
     }
     const isListed = flags.from !== undefined || type !== undefined
     const log = await readLog(flags, { from, type, count: flags.count ?? (isListed ? LISTED_COUNT : 0) })

@@ -7,6 +7,7 @@ import { targetFlags } from '../../cli/open-target.js'
 import { talk } from '../../cli/talk/talk.js'
 import { withTokens } from '../../cli/with-tokens.js'
 import { maskFor } from '../../client/text/mask-controls.js'
+import { shell } from '../../engine/client.js'
 
 export default class TokenRevoke extends BaseCommand {
   static override summary = 'Revoke a token'
@@ -38,7 +39,10 @@ EXIT CODES
       if (user !== null) this.log(maskFor(process.stdout, `task ${name} goes on as the user ${user}`))
       else
         talk.trouble(
-          maskFor(process.stderr, `warning: task ${name} stops until you run hyperbyte task update ${id} --adopt`),
+          maskFor(
+            process.stderr,
+            `warning: task ${name} stops until you run ${shell`hyperbyte task update ${id}`} --adopt`,
+          ),
         )
     }
     for (const node of revoked.unconfirmed_nodes) {

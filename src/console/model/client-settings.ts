@@ -2,7 +2,7 @@
 
 import type { SessionDocument, SessionPolicy } from '../../client/documents/session-document.js'
 import type { TokenTag } from '../../client/documents/token-documents.js'
-import { escapeKey, quoteForShell } from '../../engine/client.js'
+import { escapeKey, shell } from '../../engine/client.js'
 import type { Language } from './view.js'
 
 export interface Connection extends Pick<SessionDocument, 'organization'> {
@@ -35,10 +35,10 @@ export const CLIENTS = {
     settings: ({ url, policy, token, organization, hasOwnCertificate }) => {
       const params = new URLSearchParams({ ...(organization && { org: organization }), bucket: policy.bucket })
       return [
-        `curl ${quoteForShell(`${url}/api/v2/write?${params}`)}`,
+        shell`curl ${`${url}/api/v2/write?${params}`}`,
         ...(hasOwnCertificate ? ['--cacert server.pem'] : []),
-        ...(token ? [`-H ${quoteForShell(`Authorization: Token ${token.value}`)}`] : []),
-        `--data-binary ${quoteForShell(`example,${examplePairOf(token?.tag)} celsius=21.5`)}`,
+        ...(token ? [shell`-H ${`Authorization: Token ${token.value}`}`] : []),
+        shell`--data-binary ${`example,${examplePairOf(token?.tag)} celsius=21.5`}`,
       ].join(' \\\n  ')
     },
   },

@@ -7,6 +7,7 @@ import {
   type TokenDocument,
   type TokenOrder,
 } from '../../client/documents/token-documents.js'
+import { shell } from '../../engine/client.js'
 import {
   bucketOfScope,
   type Engine,
@@ -65,7 +66,10 @@ export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = 
       }
       const values = names.map(() => value ?? makeTokenValue())
       const tokens = names.map((name, i) => ({ name, sha256: hashes?.[i] ?? hashTokenValue(values[i]), ...shared }))
-      const flags = [...scopes.map((scope) => `--allow ${scope}`), ...pairsOf(tag).map((pair) => `--tag ${pair}`)]
+      const flags = [
+        ...scopes.map((scope) => shell`--allow ${scope}`),
+        ...pairsOf(tag).map((pair) => shell`--tag ${pair}`),
+      ]
       onChange(`token create ${flags.join(' ')} ${names.join(' ')}`)
       await engine.applyMeta({ kind: 'create-tokens', tokens })
       return {

@@ -1,7 +1,7 @@
 /** Describes Parquet files that the registry does not know, and how to get their rows back. */
 
 import path from 'node:path'
-import { quoteForShell } from '../domain/text/quote-for-shell.js'
+import { shell } from '../domain/text/shell.js'
 import { tableOfPath } from '../parquet/file-path.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
 import { setAsideDirectory } from '../storage/files/set-aside.js'
@@ -34,7 +34,7 @@ function wayBack(dataDir: string, names: readonly string[]): string {
   const [[folder, name]] = folders
   const { database, retentionPolicy } = tableOfPath(name) ?? { database: 'NAME', retentionPolicy: 'NAME' }
   const words = ['-d', database, '--rp', retentionPolicy, path.join(setAsideDirectory(dataDir), folder)]
-  const command = `hyperbyte import --create-database ${words.map(quoteForShell).join(' ')}`
+  const command = shell`hyperbyte import --create-database ${words}`
   const more = folders.size === 1 ? '' : `, and the same for ${folders.size - 1} more of its directories`
   return `to bring the rows back, run ${command}${more}`
 }

@@ -8,6 +8,7 @@ import { lchown, lstat, readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { entriesIn } from '../domain/disk/files-below.js'
 import { HyperbyteError } from '../domain/errors.js'
+import { shell } from '../domain/text/shell.js'
 import { dataFolderOf } from '../storage/files/data-folder.js'
 import { directoriesOf } from './wal-place.js'
 
@@ -69,10 +70,10 @@ function adviceFor(dataDir: string, file: string): string {
   const uid = process.geteuid?.() ?? 0
   const me = userName(uid)
   const ownerUid = lstatSync(file, { throwIfNoEntry: false })?.uid ?? uid
-  if (ownerUid === uid) return `${file} cannot be written: run chmod -R u+rwX ${dataDir}`
+  if (ownerUid === uid) return `${file} cannot be written: run ${shell`chmod -R u+rwX ${dataDir}`}`
   const owner = userName(ownerUid)
   const fact = `${file} belongs to ${owner}, and this process runs as ${me}`
-  const fix = `run chown -R ${me} ${dataDir} as root`
+  const fix = shell`run chown -R ${me} ${dataDir} as root`
   if (file === dataDir) return `${fact}: run it as ${owner}; or, if the directory is meant for this server, ${fix}`
   // A command that root ran may have left single files in a directory of our own.
   return statSync(dataDir).uid === uid ? `${fact}: ${fix}` : `${fact}: run it as ${owner}, or ${fix}`

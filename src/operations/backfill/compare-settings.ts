@@ -4,6 +4,7 @@
  */
 
 import type { Target } from '../../client/target.js'
+import { shell } from '../../engine/client.js'
 import { isHyperbyte, readVersion2Target } from '../metadata/carry-aliases.js'
 import { listTelegrafs } from '../metadata/list-telegrafs.js'
 import { scriptStates } from '../switch/source-state.js'
@@ -63,6 +64,6 @@ async function readSettings(server: Target) {
 }
 
 export function revokedToken(name: string): SettingDifference {
-  const advice = `the token ${name} was revoked on the source, or has other rights there, but is unchanged on the target; run hyperbyte token revoke ${name} there`
+  const advice = `the token ${name} was revoked on the source, or has other rights there, but is unchanged on the target; run ${shell`hyperbyte token revoke ${name}`} there`
   return { subject: `token ${name}`, source: 'revoked', target: 'valid', advice }
 }

@@ -10,6 +10,7 @@
  */
 
 import { printRun } from '../../client/documents/log-state.js'
+import { shell } from '../../engine/client.js'
 import {
   type Checkpoint,
   type CheckpointInfo,
@@ -299,7 +300,7 @@ class Creation {
     const which = ahead.length === 1 ? `the earlier set ${ahead[0]} has` : `${ahead.length} earlier sets have`
     const { location } = this.#options.store
     this.#options.pace.warn(
-      `${which} a later time than this one: the clock is wrong now, or was then; see hyperbyte backup list --repo ${location}`,
+      `${which} a later time than this one: the clock is wrong now, or was then; see ${shell`hyperbyte backup list --repo ${location}`}`,
     )
   }
 

@@ -1,5 +1,6 @@
 /** Marks a timeline as ended, or takes that back. */
 
+import { shell } from '../../engine/client.js'
 import { BackupError } from './backup-error.js'
 import type { Repository } from './repository/repository.js'
 import { findSet } from './show-set.js'
@@ -34,7 +35,7 @@ function findTimeline({ store: { location } }: Repository, { timelines }: Timeli
   const found = timelinesWith(timelines, id).filter(({ name }) => name !== null)
   if (found.length === 1) return found[0]
   if (found.length === 0) {
-    const hint = `hyperbyte backup list --repo ${location}`
+    const hint = shell`hyperbyte backup list --repo ${location}`
     throw new BackupError('missing', `${location} has no timeline with a set ${id}`, { hint })
   }
   const hint = ['use the flag of the one that you mean:', ...found.map((each) => `  ${describeChoice(each)}`)]

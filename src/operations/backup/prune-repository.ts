@@ -3,7 +3,7 @@
  * lock excludes everybody else, so no running backup loses a blob that it relies on.
  */
 
-import { eachAtOnce } from '../../engine/client.js'
+import { eachAtOnce, shell } from '../../engine/client.js'
 import type { BlobStore } from '../../object-store/blob-store.js'
 import { Archive } from './archive/archive.js'
 import { type ArchivePlan, cutArchive, planArchiveCuts } from './archive/prune-archive.js'
@@ -174,7 +174,7 @@ function withBases(plan: RetentionPlan, needs: NeedsOfSets, named: readonly stri
     const base = found instanceof BackupError || plan.removed.includes(id) ? null : found.base
     if (base === null || !plan.removed.includes(base)) continue
     if (named.includes(base)) {
-      throw new BackupError('conflict', `${base} is the base of ${id}`, { hint: `add --set ${id} to remove both` })
+      throw new BackupError('conflict', `${base} is the base of ${id}`, { hint: shell`add --set ${id} to remove both` })
     }
     kept.set(base, ['base'])
   }
@@ -188,12 +188,12 @@ function planNamed(repository: Repository, sets: readonly SetEntry[], ids: reado
     const set = sets.find((each) => each.id === id)
     if (set === undefined) {
       throw new BackupError('missing', `${location} has no set ${id}`, {
-        hint: `hyperbyte backup list --repo ${location}`,
+        hint: shell`hyperbyte backup list --repo ${location}`,
       })
     }
     if (!set.isPinned) continue
     throw new BackupError('conflict', `${id} is pinned`, {
-      hint: `hyperbyte backup pin --repo ${location} --set ${id} --remove`,
+      hint: shell`hyperbyte backup pin --repo ${location} --set ${id} --remove`,
     })
   }
   const others = sets.filter(({ id }) => !ids.includes(id))
@@ -278,7 +278,7 @@ async function findUnneeded(
         'damaged',
         `${found.message}; prune removes nothing, because it cannot tell which blobs that set needs`,
         {
-          hint: `check it with hyperbyte backup verify --repo ${repository.store.location}`,
+          hint: shell`check it with hyperbyte backup verify --repo ${repository.store.location}`,
           cause: found,
         },
       )

@@ -1,5 +1,6 @@
 /** Describes one set: its manifest, and its content by measurement. */
 
+import { shell } from '../../engine/client.js'
 import { bytesIn, decodeRegistry, fileEntryOf, rowsIn, shownMeasurement, tablesIn } from '../../engine/index.js'
 import { BackupError } from './backup-error.js'
 import { contentOf } from './content-of.js'
@@ -44,7 +45,7 @@ export async function findSet(repository: Repository, id: string): Promise<SetEn
   if (entry !== undefined) return entry
   const { location } = repository.store
   throw new BackupError('missing', `${location} has no ${id === 'latest' ? 'complete set' : `set ${id}`}`, {
-    hint: `hyperbyte backup list --repo ${location}`,
+    hint: shell`hyperbyte backup list --repo ${location}`,
   })
 }
 

@@ -17,6 +17,7 @@ import {
   writeSync,
 } from 'node:fs'
 import path from 'node:path'
+import { shell } from '../../engine/client.js'
 import { nearestDirectory } from '../disk-space.js'
 import { readIfThere } from './check-process.js'
 import { type Finding, fail, ok, warn } from './finding.js'
@@ -53,7 +54,7 @@ export function checkPermissions(dataDir: string): Finding {
     return fail('permissions', `${foreign} belongs to another user`, `chown -R it to the user of the server: ${place}`)
   }
   if ((statSync(place).mode & 0o002) !== 0) {
-    return warn('permissions', `${place} can be written to by everybody`, `chmod o-w ${place}`)
+    return warn('permissions', `${place} can be written to by everybody`, shell`chmod o-w ${place}`)
   }
   if (process.getuid?.() === 0) return warn('permissions', 'running as root', 'run the server as a dedicated user')
   return ok('permissions', `${place} can be written to`)

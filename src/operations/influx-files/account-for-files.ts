@@ -4,7 +4,7 @@
  */
 
 import { basename, dirname, join, relative } from 'node:path'
-import { quoteForShell, upsert } from '../../engine/client.js'
+import { shell, upsert } from '../../engine/client.js'
 import { type Backup, findBackups } from './backup/find-backups.js'
 import type { FilesDamage, InfluxFiles, InfluxPlace } from './influx-files.js'
 import { type Found, INTERNAL, joinMeta, listSome } from './join-meta.js'
@@ -83,7 +83,7 @@ function wayToArchive(path: string, backups: readonly Backup[], sourceKind: Infl
   }
   const ofServer = backups.filter(({ meta }) => meta?.serverId === backup.meta?.serverId)
   const isAlone = recogniseInfluxFiles(folder) !== 'directory' && ofServer.length === backups.length
-  const choice = isAlone ? '' : ` --source-backup ${quoteForShell(ofServer.at(-1)!.stamp)}`
+  const choice = isAlone ? [] : ['--source-backup', ofServer.at(-1)!.stamp]
   const { database } = backup.archives!.find((archive) => archive.path === path)!
   const what = sourceKind === 'backup' ? 'a backup of another server' : 'a backup, and only the data directory is read'
   return { database, reason: `it is ${what}. ${ownRun(folder, database, choice)}` }
@@ -94,19 +94,19 @@ function wayToShard(file: SourceFile, isListed: Found['isListed']): Way {
   if (directory !== null && recogniseInfluxFiles(directory) === '2.x') {
     return {
       database: null,
-      reason: `it is a file of InfluxDB 2.x; copy those with --source ${quoteForShell(directory)} --state NEW_DIR, or see docs/start/influxdb-2.md`,
+      reason: shell`it is a file of InfluxDB 2.x; copy those with --source ${directory} --state NEW_DIR, or see docs/start/influxdb-2.md`,
     }
   }
   const root = rootOf(file)
   const database = basename(join(file.path, '../../..'))
   if (root !== null && file.kind === 'wal') {
     const isDataRead = isListed({ kind: 'tsm', path: join(root, '../data', relative(root, file.path)) })
-    const reason = `it belongs to a WAL that is not read; --source-wal ${quoteForShell(root)} reads that one instead. If it is an old one, it overwrites newer values, so use a new --state and --to-database`
+    const reason = shell`it belongs to a WAL that is not read; --source-wal ${root} reads that one instead. If it is an old one, it overwrites newer values, so use a new --state and --to-database`
     if (directory === null || isDataRead) return { database, reason }
   }
   if (directory !== null) {
     const layout = layoutOf(directory)
-    const parts = layout?.kind === 'directory' && hasRivalData(layout) ? ` ${ownPartFlags(directory)}` : ''
+    const parts = layout?.kind === 'directory' && hasRivalData(layout) ? ownPartFlags(directory) : []
     return { database, reason: `it belongs to another data directory. ${ownRun(directory, database, parts)}` }
   }
   const folder = `DIR/${file.kind === 'wal' ? 'wal' : 'data'}/NAME/POLICY/1`
@@ -116,9 +116,9 @@ function wayToShard(file: SourceFile, isListed: Found['isListed']): Way {
   }
 }
 
-function ownRun(source: string, database: string, more = ''): string {
+function ownRun(source: string, database: string, more: readonly string[] = []): string {
   return (
     'In the same database it could overwrite newer values and bring deleted points back, so copy it into a new one: ' +
-    `--source ${quoteForShell(source)}${more} --database ${quoteForShell(database)} --to-database NEW_NAME --state NEW_DIR`
+    shell`--source ${[source, ...more]} --database ${database} --to-database NEW_NAME --state NEW_DIR`
   )
 }

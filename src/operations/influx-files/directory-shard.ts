@@ -6,7 +6,7 @@
 
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 import { BackupError } from '../backup/backup-error.js'
 import type { OpenShard } from './influx-files.js'
 import type { FoundShard } from './join-meta.js'
@@ -60,7 +60,7 @@ function setAside(path: string): SourceDamage {
   const name = statOf(original) === null ? original : original.replace(/-\d+\.tsm$/, '-000000000.tsm')
   const reason =
     'influxd could not open the file and set it aside, but it may be intact. To copy it, stop influxd, rename it, and run the ' +
-    `command again: mv ${quoteForShell(path)} ${quoteForShell(name)}`
+    shell`command again: mv ${path} ${name}`
   return { path, reason, isLeftBehind: true }
 }
 

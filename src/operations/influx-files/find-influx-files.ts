@@ -4,7 +4,7 @@
  */
 
 import { basename, dirname, join, sep } from 'node:path'
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 import { BackupError } from '../backup/backup-error.js'
 import { directoryOfFile, joinAndAccount } from './account-for-files.js'
 import { listBackup } from './backup/list-backup.js'
@@ -38,7 +38,7 @@ export async function findInfluxFiles(place: InfluxPlace, unpacking?: UnpackOpti
   if (!statOf(path)?.isFile()) return await listFolder(place, [...walkSource(path)])
   const isPart = isOfBackup(basename(path)) || LEGACY_ARCHIVE.test(basename(path))
   if (unpacking !== undefined && !isPart && tarFormOf(path) !== null) return await listTar(place, unpacking)
-  throw new BackupError('usage', `--source ${path} is a file`, {
+  throw new BackupError('usage', shell`--source ${path} is a file`, {
     hint: "give InfluxDB's data directory, the directory of its backup, or a tar of either; hyperbyte backfill load reads dumps and exports",
   })
 }
@@ -120,7 +120,7 @@ function notFound(path: string, files: readonly SourceFile[]): BackupError {
       places === undefined
         ? 'name the directory that holds meta, data and wal, such as /var/lib/influxdb, or that of influxd backup; for a server, write http://HOST:8086'
         : `use ${listSome(
-            places.map((place) => `--source ${quoteForShell(place)}`),
+            places.map((place) => shell`--source ${place}`),
             ' or ',
           )}`,
   })

@@ -1,6 +1,7 @@
 /** Lists a data directory of InfluxDB 1.x: `meta/meta.db`, `data/DATABASE/POLICY/ID` and `wal/DATABASE/POLICY/ID`. */
 
 import { dirname, join } from 'node:path'
+import { shell } from '../../engine/client.js'
 import { BackupError } from '../backup/backup-error.js'
 import { directoryShard } from './directory-shard.js'
 import type { InfluxPlace } from './influx-files.js'
@@ -28,7 +29,7 @@ export function listDirectory(place: InfluxPlace, layout: { data: string; homes:
   )
   if (guessed.length > 0 && hasRivalData(layout)) {
     throw new BackupError('usage', `${guessed.join(' and ')} may belong to the folder data beside ${data}`, {
-      hint: `name the WAL and the metadata of this source, or /dev/null for none: ${ownPartFlags(data)}`,
+      hint: shell`name the WAL and the metadata of this source, or /dev/null for none: ${ownPartFlags(data)}`,
     })
   }
   const wal = place.walPath ?? beside(homes, 'wal')

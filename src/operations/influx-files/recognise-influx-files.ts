@@ -2,7 +2,6 @@
 
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { quoteForShell } from '../../engine/client.js'
 import { foldersIn, namesIn } from './source-disk.js'
 
 export type InfluxLayout =
@@ -77,12 +76,12 @@ export function hasRivalData({ data, homes }: { data: string; homes: readonly st
 }
 
 /** The flags that name the WAL and the metadata of such a folder: `wal.old` for `data.old`, or none. */
-export function ownPartFlags(data: string): string {
+export function ownPartFlags(data: string): string[] {
   const flagOf = (part: string) => {
     const twin = join(dirname(data), basename(data).replace('data', part))
-    return `--source-${part} ${twin !== data && existsSync(twin) ? quoteForShell(twin) : '/dev/null'}`
+    return [`--source-${part}`, twin !== data && existsSync(twin) ? twin : '/dev/null']
   }
-  return `${flagOf('wal')} ${flagOf('meta')}`
+  return ['wal', 'meta'].flatMap(flagOf)
 }
 
 function isPart(path: string, depth: number): boolean {

@@ -15,7 +15,7 @@ import {
   statSync,
 } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 import { HyperbyteError, userName } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
 import type { OpenFile } from './shard.js'
@@ -33,7 +33,7 @@ export function statOf(path: string): Stats | null {
   const facts = attempt(path, () => statSync(path))
   if (facts !== null || !attempt(path, () => lstatSync(path))?.isSymbolicLink()) return facts
   throw new BackupError('missing', `${path} is a link to something that does not exist`, {
-    hint: `mount the disk that it points to: ls -l ${quoteForShell(path)}`,
+    hint: shell`mount the disk that it points to: ls -l ${path}`,
   })
 }
 
@@ -72,10 +72,10 @@ function attempt<T>(path: string, action: () => T): T | null {
     const { code, message } = cause as NodeJS.ErrnoException
     if (code === 'ENOENT' || code === 'ENOTDIR') return null
     if (code !== 'EACCES' && code !== 'EPERM') {
-      const hint = `check the file and its disk: ls -ld ${quoteForShell(path)}`
+      const hint = shell`check the file and its disk: ls -ld ${path}`
       throw new HyperbyteError('internal', `cannot read ${path}: ${message}`, { cause, hint })
     }
-    const hint = `run the command as the owner of the files: sudo -u ${quoteForShell(ownerOf(path))} hyperbyte ...`
+    const hint = shell`run the command as the owner of the files: sudo -u ${ownerOf(path)} hyperbyte ...`
     throw new HyperbyteError('internal', `cannot read ${path}: permission denied`, { cause, hint })
   }
 }

@@ -3,6 +3,7 @@
  * WAL without a start of the engine, which would change the directory.
  */
 
+import { shell } from '../../engine/client.js'
 import {
   decodeRegistry,
   earlier,
@@ -38,7 +39,7 @@ export async function archiveReplaced(dataDir: string, options: ReplacedOptions)
     if (!isDamaged && !(await hasOwnPoints(dataDir))) return 0
     const save = isDamaged
       ? 'restore into another directory to keep them'
-      : `hyperbyte backup --repo ${repository.store.location} --log --data-dir ${dataDir} saves them`
+      : shell`hyperbyte backup --repo ${repository.store.location} --log --data-dir ${dataDir} saves them`
     const text = `nothing was replaced, because the last changes of ${dataDir} cannot be archived: ${(cause as Error).message}`
     throw new BackupError('conflict', text, { hint: `${save}; --discard-unarchived discards them`, cause })
   }

@@ -2,6 +2,7 @@
 
 import { listPolicies } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
+import { shell } from '../../engine/client.js'
 import type { BucketAlias, Database } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
 import { type AliasedPolicy, carryAliases, readAliases } from '../metadata/carry-aliases.js'
@@ -42,7 +43,7 @@ export async function refuseOtherBuckets(
     if (!saved || !other || other.name === saved.name || other.id === saved.id) continue
     const text = `${database}/${name} is the bucket ${saved.name} in the backup, but the target has the bucket ${other.name} there`
     throw new BackupError('conflict', text, {
-      hint: `restore it beside that one: --database ${database} --to-database NAME`,
+      hint: shell`restore it beside that one: --database ${database} --to-database NAME`,
     })
   }
 }

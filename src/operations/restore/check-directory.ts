@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
+import { shell } from '../../engine/client.js'
 import {
   type DirectoryContent,
   HyperbyteError,
@@ -83,6 +84,6 @@ function checkRemoved(
   if (isWhole || removed.length === 0) return removed
   const what = `--into replaces the whole directory: ${into} also holds ${removed.join(', ')}`
   throw new BackupError('conflict', `${what}, which this restore of ${id} would remove`, {
-    hint: `--data-dir ${into} instead of --into replaces only ${restored.join(', ')}; so does --host with a running server`,
+    hint: `${shell`--data-dir ${into}`} instead of --into replaces only ${restored.join(', ')}; so does --host with a running server`,
   })
 }

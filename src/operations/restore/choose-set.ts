@@ -1,5 +1,6 @@
 /** Reads what `chooseRoutes` needs, and returns the set to restore with the records after it. A safety set must be named. */
 
+import { shell } from '../../engine/client.js'
 import { Archive } from '../backup/archive/archive.js'
 import { endNsOf } from '../backup/archive/chain.js'
 import { BackupError } from '../backup/backup-error.js'
@@ -78,8 +79,8 @@ async function chooseDefault(repository: Repository, readTarget?: ReadTarget): P
   const hint = [
     'add the flag for the state that you mean:',
     '  --at latest: all changes, with that statement',
-    `  --at TIME: just before a statement; hyperbyte backup list --repo ${repository.store.location} --changes has the times`,
-    `  --set ${id}: that set, without any later change`,
+    shell`  --at TIME: just before a statement; hyperbyte backup list --repo ${repository.store.location} --changes has the times`,
+    shell`  --set ${id}: that set, without any later change`,
   ]
   throw new BackupError('usage', `${text}: ${change.statement}`, { hint: hint.join('\n') })
 }
@@ -169,5 +170,5 @@ async function explainAbsence(
 }
 
 function noSet({ store: { location } }: Repository, reason: string): BackupError {
-  return new BackupError('missing', `${location} ${reason}`, { hint: `hyperbyte backup list --repo ${location}` })
+  return new BackupError('missing', `${location} ${reason}`, { hint: shell`hyperbyte backup list --repo ${location}` })
 }

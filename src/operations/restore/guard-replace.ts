@@ -3,6 +3,7 @@
  * restore ends before the asked moment, or when it covers only some policies or times of the database from which the set was made.
  */
 
+import { shell } from '../../engine/client.js'
 import {
   type Checkpoint,
   decodeRecord,
@@ -86,12 +87,12 @@ export async function guardReplace(plan: RestorePlan, options: PlanOptions, targ
 
 /** Whoever asks for `latest` means to lose nothing. */
 function endOfArchive({ repository, end }: RestorePlan): Shortfall {
-  const advice = `hyperbyte backup --repo ${repository.store.location} --log saves the newer changes; give it the target's --host or --data-dir`
+  const advice = shell`hyperbyte backup --repo ${repository.store.location} --log saves the newer changes; give it the target's --host or --data-dir`
   return { text: `${formatTimeNs(end.untilNs)}: the repository ends there`, advice, isFailure: false }
 }
 
 function refuseOlder({ end, manifest, laterRecords }: RestorePlan, shortfall: Shortfall, loss: string): BackupError {
-  const flag = laterRecords === null ? `--set ${manifest.id}` : `--at ${formatTimeNs(end.untilNs)}`
+  const flag = laterRecords === null ? shell`--set ${manifest.id}` : shell`--at ${formatTimeNs(end.untilNs)}`
   return new BackupError(
     'conflict',
     `nothing was replaced, because ${loss}, and the restore reaches only ${shortfall.text}`,

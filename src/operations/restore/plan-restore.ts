@@ -1,5 +1,6 @@
 /** Works out what a restore will give: its files, its WAL, its metadata, and whether it reaches the asked moment. It only reads. */
 
+import { shell } from '../../engine/client.js'
 import { type Database, decodeRegistry, fileEntryOf, tablesIn } from '../../engine/index.js'
 import { Archive } from '../backup/archive/archive.js'
 import { BackupError } from '../backup/backup-error.js'
@@ -103,16 +104,16 @@ async function shortfallOf(
   { untilNs, sequence }: LogEnd,
   { repository, goal, narrowSets }: LogPieces & { repository: Repository; goal: LogGoal },
 ): Promise<Shortfall> {
-  const repo = `--repo ${repository.store.location}`
+  const repo = ['--repo', repository.store.location]
   const text = `${formatTimeNs(untilNs)}: ${cause ?? `no backup has the WAL from then up to ${formatTimeNs(goal.atNs ?? untilNs)}`}`
-  if (isDamage) return { text, advice: `hyperbyte backup verify ${repo} lists the damage`, isFailure: true }
+  if (isDamage) return { text, advice: shell`hyperbyte backup verify ${repo} lists the damage`, isFailure: true }
   const isUseful = ({ log, time }: Manifest) => BigInt(log.flushedSequence) <= sequence && parseTimeNs(time) > untilNs
   const narrowSet = narrowSets.find(isUseful)?.id ?? null
   const narrow = `The later set ${narrowSet} has only some of the databases or retention policies; to use it, restore only those with --database or --rp`
   const advice =
     cause !== null
-      ? `hyperbyte backup list ${repo} --changes shows an exact --at for each destructive statement`
-      : `If the server still has that WAL, hyperbyte backup ${repo} --log saves it${narrowSet === null ? '' : `. ${narrow}`}`
+      ? shell`hyperbyte backup list ${repo} --changes shows an exact --at for each destructive statement`
+      : `If the server still has that WAL, ${shell`hyperbyte backup ${repo}`} --log saves it${narrowSet === null ? '' : `. ${narrow}`}`
   return { text, advice, isFailure: await new Archive(repository).exists() }
 }
 
@@ -120,7 +121,7 @@ async function shortfallOf(
 function refuseHalfRestored({ databases, manifest, repository }: RestorePlan, { choice }: PlanOptions): void {
   const half = databases.find(({ isRestoring }) => isRestoring)
   if (half === undefined || !['default', 'latest', 'end'].includes(choice.kind)) return
-  const hint = `choose a set from before that restore with hyperbyte backup list --repo ${repository.store.location}; --set ${manifest.id} or --at TIME takes the database as it was`
+  const hint = shell`choose a set from before that restore with hyperbyte backup list --repo ${repository.store.location}; --set ${manifest.id} or --at TIME takes the database as it was`
   throw new BackupError('usage', `the newest backup was made while a restore of ${half.name} was unfinished`, { hint })
 }
 
@@ -158,6 +159,6 @@ async function findDatabase({ repository, manifest, end, shortfall }: RestorePla
   const newest = sets.findLast(({ instance, databases }) => instance === manifest.instance && databases.includes(name))
   if (newest === undefined)
     return shortfall === null ? held : `${held}, and ends at ${shortfall.text}. ${shortfall.advice}`
-  const changes = `hyperbyte backup list --repo ${repository.store.location} --changes`
-  return `${held}. --set ${newest.id} restores the newest set with ${name}. For the moment before its DROP, see ${changes}`
+  const changes = shell`hyperbyte backup list --repo ${repository.store.location} --changes`
+  return `${held}. ${shell`--set ${newest.id}`} restores the newest set with ${name}. For the moment before its DROP, see ${changes}`
 }

@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { readdir } from 'node:fs/promises'
+import { shell } from '../../engine/client.js'
 import { type ClickHouseAccess, checkWritable, restoreTables } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
 import { doneBytesOf, placeOf } from '../backup/clickhouse-set.js'
@@ -31,7 +32,7 @@ export async function restoreClickHouse(options: RestoreClickHouseOptions): Prom
   const rows = await withLock(store, { mode: 'read', waitMs: waitLockMs, signal: pace.signal }, async () => {
     const [fault] = await checkFolder(await Repository.open(store))
     if (fault !== undefined) {
-      const hint = `hyperbyte backup verify --repo ${store.location} finds the sets that are whole`
+      const hint = shell`hyperbyte backup verify --repo ${store.location} finds the sets that are whole`
       throw new BackupError('damaged', `${id} is damaged: ${fault.reason}`, { hint })
     }
     return await restoreTables(access, {

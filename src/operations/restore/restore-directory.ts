@@ -12,7 +12,7 @@
 import { existsSync } from 'node:fs'
 import { open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { eachAtOnce, replaceFile } from '../../engine/client.js'
+import { eachAtOnce, replaceFile, shell } from '../../engine/client.js'
 import {
   abandonWal,
   assert,
@@ -73,7 +73,7 @@ export async function restoreDirectory(call: RestoreDirectoryCall): Promise<Rest
     )
   } catch (error) {
     if (!(error instanceof BackupError) || error.kind !== 'damaged' || error.hint !== null) throw error
-    const hint = `restore another set with --set ID: hyperbyte backup list --repo ${store.location}`
+    const hint = shell`restore another set with --set ID: hyperbyte backup list --repo ${store.location}`
     throw new BackupError('damaged', error.message, { hint, cause: error })
   }
 }
@@ -192,7 +192,7 @@ class DirectoryRestore {
     const chosen = await chooseSet(this.#repository, choice, openCheckpoint && (() => readTarget(openCheckpoint)))
     if (chosen.successor !== undefined) {
       pace.warn(
-        `another timeline has continued the one that --set names; for its changes, use --set ${chosen.successor}`,
+        shell`another timeline has continued the one that --set names; for its changes, use --set ${chosen.successor}`,
       )
     }
     return chosen

@@ -1,5 +1,6 @@
 import path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
+import { shell } from '../../engine/client.js'
 import {
   ALL_TIME,
   COPIES_DATABASE,
@@ -88,7 +89,7 @@ export class RowRestore {
     const suggestions = await suggestStatements(this.#target, { databases, lackedGrants, leftOut }, this.#options)
     if (this.#engine.catalog.database(COPIES_DATABASE)?.hasCopies && this.#options.measurements === undefined) {
       this.#options.pace.warn(
-        `the copies of repairs are not restored; to get them, use --database ${COPIES_DATABASE} --to-database NAME`,
+        shell`the copies of repairs are not restored; to get them, use --database ${COPIES_DATABASE} --to-database NAME`,
       )
     }
     warnOfLaterCopies(this.#begun, this.#options)
@@ -118,7 +119,7 @@ export class RowRestore {
     const absent = measurements.find((name) => !slices.some(({ measurement }) => measurement === name))
     if (absent !== undefined) {
       throw new BackupError('missing', `the restored data has no points of the measurement ${absent}`, {
-        hint: `check its name, or choose an earlier --at: hyperbyte backup list --repo ${this.#options.store.location} --changes`,
+        hint: shell`check its name, or choose an earlier --at: hyperbyte backup list --repo ${this.#options.store.location} --changes`,
       })
     }
     const narrowed: Database[] = []

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 
 export interface RestoreNote {
   readonly command: string
@@ -41,7 +41,7 @@ export function findUnfinishedRestores(dataDir: string, mode: Mode) {
         code: 'restore_unfinished',
         severity: 'warning' as const,
         text: `the restore of ${note?.databases.join(', ') || dataDir} is unfinished, so data may be missing`,
-        hint: `unless it still runs, repeat it: ${note?.command ?? 'influxd restore'}. To keep the data as it is, remove ${quoteForShell(path)}`,
+        hint: `unless it still runs, repeat it: ${note?.command ?? 'influxd restore'}. To keep the data as it is, ${shell`remove ${path}`}`,
       }
     })
 }

@@ -3,7 +3,7 @@
 import { stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 import { findInfluxFiles } from '../influx-files/find-influx-files.js'
 import type { InfluxFiles, InfluxPlace } from '../influx-files/influx-files.js'
 import { listSome } from '../influx-files/join-meta.js'
@@ -30,7 +30,7 @@ export async function findSourceChanges(
   { isSaved = false, arePointsCompared = true, signal = new AbortController().signal } = {},
 ): Promise<SourceChange[] | null> {
   if (!isSwitched(dataDir)) return null
-  const check = `as root, run hyperbyte serve --check-influxdb --data-dir ${quoteForShell(dataDir)}, which prints the next steps`
+  const check = shell`as root, run hyperbyte serve --check-influxdb --data-dir ${dataDir}, which prints the next steps`
   const hintFor = (accepted: string) => `${check}. If InfluxDB gets such changes on purpose, ${ACCEPT}=${accepted}`
   let hasRun = false
   try {

@@ -8,7 +8,7 @@ import { USUAL_POLICY } from '../../client/ensure-policy.js'
 import type { HttpClient } from '../../client/http-client.js'
 import type { BucketAddress } from '../../client/target.js'
 import { toDurationMs } from '../../client/text/parse-go-duration.js'
-import { quoteForShell } from '../../engine/client.js'
+import { shell } from '../../engine/client.js'
 import type { BackfillPlan, PlannedPolicy } from '../backfill/backfill-plan.js'
 
 interface Bucket extends BucketAddress {
@@ -64,7 +64,7 @@ function findBucket(present: readonly Bucket[], name: string, id: string | undef
   const same = present.find((bucket) => bucket.id === id)
   if (same !== undefined && same.name !== name) {
     throw new ClientError('conflict', `the bucket ${name} has the name ${same.name} in InfluxDB`, {
-      hint: `rename it there first: influx bucket update --id ${id} --name ${quoteForShell(name)}`,
+      hint: shell`rename it there first: influx bucket update --id ${id!} --name ${name}`,
     })
   }
   const [bucket, namesake] = same ? [same] : present.filter((each) => each.name === name)

@@ -60,7 +60,7 @@ describe('points', () => {
 
   test('what lacks the tags is told as it has to be, ready for a shell', () => {
     expect(hintOf(() => checkPoints(parse(`SELECT v FROM m WHERE host='a' LIMIT 3`))).hint).toBe(
-      `-e 'SELECT v FROM m WHERE host = '\\''a'\\'' GROUP BY * LIMIT 3'`,
+      `-e "SELECT v FROM m WHERE host = 'a' GROUP BY * LIMIT 3"`,
     )
   })
 })

@@ -7,7 +7,7 @@ import { access, constants } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { listMeasurements } from '../../../client/list-schema.js'
-import { quoteForShell } from '../../../engine/client.js'
+import { shell } from '../../../engine/client.js'
 import { nameReplacedCopy, REPLACED_DAYS, ROWS_IN_CLICKHOUSE, removeExpiredCopies } from '../../../engine/index.js'
 import { writeFlatBackup } from '../../../operations/backup/flat-backups.js'
 import { sourceOf } from '../../backup/open-backup-source.js'
@@ -38,9 +38,7 @@ export async function saveReplaced(databases: readonly string[], job: RestoreJob
       'remove that cause, or delete the buckets that you no longer need',
     )
   }
-  talk.note(
-    `the old data stays for ${REPLACED_DAYS} days; to get it back: influx restore --full ${quoteForShell(copy)}`,
-  )
+  talk.note(`the old data stays for ${REPLACED_DAYS} days; to get it back: ${shell`influx restore --full ${copy}`}`)
   await removeExpiredCopies(home, WALL_CLOCK).catch((error) => pace.warn(`an old copy stays: ${error.message}`))
 }
 

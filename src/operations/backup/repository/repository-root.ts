@@ -1,6 +1,7 @@
 /** The object that marks a place as a repository. In an encrypted repository, it has the key, wrapped with the passphrase. */
 
 import { randomUUID } from 'node:crypto'
+import { shell } from '../../../engine/client.js'
 import type { BlobStore } from '../../../object-store/blob-store.js'
 import { piecesOf, readWhole } from '../../../object-store/bytes-of.js'
 import { BackupError } from '../backup-error.js'
@@ -67,7 +68,7 @@ export async function openRoot(store: BlobStore): Promise<Root | null> {
 
 function notEncrypted(location: string): BackupError {
   return new BackupError('conflict', `${location} is not encrypted, so it takes no passphrase`, {
-    hint: `omit --passphrase-file, and unset HYPERBYTE_BACKUP_PASSPHRASE(_FILE). For an encrypted copy: hyperbyte backup copy --repo ${location} --to NEW --to-passphrase-file FILE`,
+    hint: shell`omit --passphrase-file, and unset HYPERBYTE_BACKUP_PASSPHRASE(_FILE). For an encrypted copy: hyperbyte backup copy --repo ${location} --to NEW --to-passphrase-file FILE`,
   })
 }
 

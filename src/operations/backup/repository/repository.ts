@@ -14,7 +14,7 @@
 
 import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
-import { eachAtOnce } from '../../../engine/client.js'
+import { eachAtOnce, shell } from '../../../engine/client.js'
 import { assert } from '../../../engine/index.js'
 import { type BlobStore, listAfter, MissingBlobError } from '../../../object-store/blob-store.js'
 import { bytesOf, piecesOf, readWhole } from '../../../object-store/bytes-of.js'
@@ -135,7 +135,7 @@ export class Repository {
     const bytes = await readWhole(this.store, key)
     if (bytes === null) {
       throw new BackupError('missing', `${this.store.location} has no set ${id}`, {
-        hint: `hyperbyte backup list --repo ${this.store.location}`,
+        hint: shell`hyperbyte backup list --repo ${this.store.location}`,
       })
     }
     return unseal('manifest', key, bytes) as Manifest

@@ -5,6 +5,7 @@
 
 import { chmod, lchown, lstat, stat } from 'node:fs/promises'
 import path from 'node:path'
+import { shell } from '../../../engine/client.js'
 import { type PrivateModes, privateModesIn, userName } from '../../../engine/index.js'
 
 export interface DirectoryAccess {
@@ -45,7 +46,7 @@ export async function withAccessHint(error: unknown, root: string): Promise<unkn
   const owner = userName(found.uid)
   const hint =
     found.uid === process.geteuid?.()
-      ? `another user may have written to the repository; as root, run: chown -R ${owner} ${root} && chmod -R u+rwX ${root}`
+      ? shell`another user may have written to the repository; as root, run: chown -R ${owner} ${root} && chmod -R u+rwX ${root}`
       : `the repository belongs to ${owner}; run the command as that user`
   return Object.assign(error as Error, { hint })
 }

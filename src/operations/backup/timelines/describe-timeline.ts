@@ -1,5 +1,6 @@
 /** Says what tells a timeline from the others. */
 
+import { shell } from '../../../engine/client.js'
 import { formatTimeNs } from '../set-id.js'
 import type { Timeline } from './timeline.js'
 
@@ -14,7 +15,7 @@ export function describeTimeline({ origin, instance, beginNs }: Timeline): strin
 export function describeChoice(timeline: Timeline): string {
   const { name, endNs, sets, isEnded } = timeline
   const databases = sets.at(-1)?.databases.join(', ') || 'no database'
-  return `--set ${name} (${databases}): ${describeTimeline(timeline)}, last backed up at ${toSecond(endNs!)}${isEnded ? ', marked as ended' : ''}`
+  return `${shell`--set ${name!}`} (${databases}): ${describeTimeline(timeline)}, last backed up at ${toSecond(endNs!)}${isEnded ? ', marked as ended' : ''}`
 }
 
 function toSecond(timeNs: bigint): string {

@@ -7,6 +7,7 @@
  * Where that leaves the timeline of a moment open, the restore gets a doubt, and exits with code 3.
  */
 
+import { shell } from '../../../engine/client.js'
 import type { Run } from '../../../engine/index.js'
 import type { Archive } from '../archive/archive.js'
 import { type Chain, setsIn, startAt } from '../archive/chain.js'
@@ -82,6 +83,6 @@ export function doubtIfUnlinked({ runs, target, chains }: TimelineTree, route: R
   const used = timeline.sets.includes(route.set) ? route.set : timeline.sets.at(0)
   if (end === null || !used?.position || used.node !== meant.node) return route
   if (runs.rootOf(end)?.startNs !== undefined || runs.endOfCommonRun(used.position, end) !== null) return route
-  const cause = `version 0.6.0 has not recorded whether the set ${used.id} is of this server or of a copy. To take it, pass --set ${used.id}`
+  const cause = `version 0.6.0 has not recorded whether the set ${used.id} is of this server or of a copy. To take it, pass ${shell`--set ${used.id}`}`
   return { ...route, goal: { ...goal, doubt: goal.doubt ?? { cause } } }
 }

@@ -5,6 +5,7 @@
  * reading both may bring back deleted points, and reading only the later one may lose points.
  */
 
+import { shell } from '../../../engine/client.js'
 import { BackupError } from '../../backup/backup-error.js'
 import { INTERNAL, keyOf, listShards } from '../join-meta.js'
 import { DamagedArchive } from '../read-tar.js'
@@ -47,10 +48,10 @@ export async function chooseChain(source: string, all: readonly Backup[], choice
       shards.set(keyOf(link), replaces ? [link] : [...earlier, link])
     }
   }
-  const asChain = `--source-backup ${backups[0].stamp}..${last.stamp}`
+  const asChain = shell`--source-backup ${backups[0].stamp}..${last.stamp}`
   if (replaced.size > 0 && choice === undefined) {
     throw new BackupError('usage', `${source} has several backups of the same shards: ${listing.join(', ')}`, {
-      hint: `choose one with --source-backup ${last.stamp}; if the later ones were made with -since, -start or -end, read all with ${asChain}`,
+      hint: `choose one with ${shell`--source-backup ${last.stamp}`}; if the later ones were made with -since, -start or -end, read all with ${asChain}`,
     })
   }
   if (replaced.size > 0) {
@@ -132,7 +133,7 @@ function doubtsAbout(shards: readonly (readonly Link[])[], last: Backup): string
   const doubts: string[] = []
   if (shards.some((links) => links.slice(0, -1).some(hasFiles))) {
     doubts.push(
-      `several backups are laid over each other, so points that were deleted between two of them may come back. If ${last.stamp} is full, use --source-backup ${last.stamp}..${last.stamp}`,
+      `several backups are laid over each other, so points that were deleted between two of them may come back. If ${last.stamp} is full, use ${shell`--source-backup ${last.stamp}..${last.stamp}`}`,
     )
   }
   const partial = shards.flatMap((links) => {

@@ -3,7 +3,7 @@
  * the columns do not mean what the import took them for: a second column has the time of day, or names the device.
  */
 
-import { quoteForShell, upsert } from '../../../engine/client.js'
+import { shell, upsert } from '../../../engine/client.js'
 import { isValid, type PointColumns } from '../../../engine/index.js'
 import { TableFault } from '../table/cell.js'
 import type { ReadingWishes } from '../table/open-tables.js'
@@ -74,7 +74,7 @@ export class Losses {
     const { ns } = this.#first!
     const isMidnight = (ns + offsetsOf(zone || 'UTC')(ns)) % 86_400_000_000_000n === 0n
     if (times.length !== 1 || !isMidnight) return []
-    const flag = `--timestamp-column ${quoteForShell(`${times[0].column},COLUMN`)}`
+    const flag = shell`--timestamp-column ${`${times[0].column},COLUMN`}`
     return [`if a column has the time of day, name it too: ${flag}`]
   }
 
@@ -100,13 +100,10 @@ export class Losses {
     const clock = times.length === 1 && isOfDays ? labels.find(({ time }) => time?.date === null) : undefined
     const tags = labels.filter(({ time, size }) => time === null && areFewForTag(size, rowCount))
     const chosen = tags.slice(0, tags[0]?.count >= this.#lostCount ? 1 : 3).map(({ column }) => column)
-    const tagList = quoteForShell([...this.#wishes.roles.tags, ...chosen].join(','))
+    const tagList = [...this.#wishes.roles.tags, ...chosen].join(',')
     const ways: (readonly [string, string] | false)[] = [
-      clock !== undefined && [
-        `--timestamp-column ${quoteForShell(`${times[0]},${clock.column}`)}`,
-        'adds the time of day',
-      ],
-      chosen.length > 0 && [`--tags ${tagList}`, 'may keep them apart'],
+      clock !== undefined && [shell`--timestamp-column ${`${times[0]},${clock.column}`}`, 'adds the time of day'],
+      chosen.length > 0 && [shell`--tags ${tagList}`, 'may keep them apart'],
       this.#wishes.dedupColumn === '' && [
         KEEP,
         'keeps every row, and moves the later ones by a nanosecond (add --skip-existing COLUMN if deliveries overlap)',

@@ -8,7 +8,7 @@
  */
 
 import { ClientError } from '../../../client/client-error.js'
-import { quoteForShell, quoteName, quoteText, shorten, upsert } from '../../../engine/client.js'
+import { quoteName, quoteText, shell, shorten, upsert } from '../../../engine/client.js'
 import type { PointColumns } from '../../../engine/index.js'
 import { TableFault } from '../table/cell.js'
 import type { ExistingTypes } from '../table/fields/field-types.js'
@@ -111,7 +111,7 @@ export class StoredValues {
     // After rows were moved, `last` would merge them into the first one's point.
     const advice = this.#keepsAll
       ? 'To add only the new rows, add --skip-existing with a column that identifies a row. Otherwise import all rows in one run with a new --measurement, and let no row occur in two files'
-      : `If the file is of another sensor, give it its own --measurement. If a column names the sensor, import all files with --tags ${quoteForShell([...tags, 'COLUMN'].join())} and a new --measurement, because stored points get no tag. ` +
+      : shell`If the file is of another sensor, give it its own --measurement. If a column names the sensor, import all files with --tags ${[...tags, 'COLUMN'].join()} and a new --measurement, because stored points get no tag. ` +
         `If the file corrects those points, add ${LAST}`
     // It has no `answers`, because a pasted command would either lose the old values or store a correction beside them.
     return new TableFault(

@@ -3,7 +3,7 @@
  * the file says, then the tags of the target, then names and cells. Pure.
  */
 
-import { quoteForShell } from '../../../engine/client.js'
+import { shell } from '../../../engine/client.js'
 import type { FieldType } from '../../../engine/index.js'
 import { type Cell, type Heading, type Role, TableFault } from './cell.js'
 import { parseTime, startOfPeriod } from './values/read-time.js'
@@ -162,7 +162,7 @@ function findTimes(
 }
 
 function timesOfChannels(name: string): TableFault {
-  const answers = [name, `${name}_1`].map((each) => `--timestamp-column ${quoteForShell(each)}`)
+  const answers = [name, `${name}_1`].map((each) => shell`--timestamp-column ${each}`)
   const advice = `import one at a time with ${answers.join(' or ')}, and --map COLUMN=skip for the columns of the others`
   return new TableFault(`several columns are called ${name}, and have different times; ${advice}`, { answers })
 }
@@ -210,7 +210,7 @@ export function timeFlagsOf(
   return [...choices]
     .filter((choice) => choice !== taken.join(','))
     .slice(0, 3)
-    .map((choice) => `--timestamp-column ${quoteForShell(choice)}`)
+    .map((choice) => shell`--timestamp-column ${choice}`)
 }
 
 function areDigitDays(rows: readonly (readonly Cell[])[], index: number): boolean {
@@ -259,7 +259,7 @@ export function parseMap(text: string): [column: string, role: Role] {
   const column = text.slice(0, equals)
   const [kind, name = column, type, ...more] = text.slice(equals + 1).split(':')
   const fault = new TableFault(
-    `--map ${text} is not column=tag:key, column=field:name[:type or unit], column=time or column=skip`,
+    shell`--map ${text} is not column=tag:key, column=field:name[:type or unit], column=time or column=skip`,
   )
   if (equals < 1 || more.length > 0) throw fault
   switch (kind) {

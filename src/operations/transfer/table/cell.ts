@@ -3,6 +3,7 @@
  * numbers; JSON and spreadsheets also have real numbers and booleans.
  */
 
+import { shell } from '../../../engine/client.js'
 import type { FieldType } from '../../../engine/index.js'
 
 export type DecimalSign = 'point' | 'comma'
@@ -126,4 +127,9 @@ export function checkColumnCount(count: number): void {
   if (count <= COLUMN_COUNT_MAX) return
   const [found, max] = [count, COLUMN_COUNT_MAX].map((number) => number.toLocaleString('en-US'))
   throw new TableFault(`it has ${found} columns, and at most ${max} are allowed: split it, or check its line ends`)
+}
+
+/** The flag that gives a column its role, such as `skip` or `tag:KEY`. */
+export function printMapFlag(column: string, role: string): string {
+  return shell`--map ${`${column}=${role}`}`
 }

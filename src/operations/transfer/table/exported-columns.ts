@@ -7,7 +7,7 @@
 import { existsSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { asyncBufferFromFile, parquetMetadataAsync } from 'hyparquet'
-import { replaceFileSync } from '../../../engine/client.js'
+import { replaceFileSync, shell } from '../../../engine/client.js'
 import {
   type FieldType,
   isStampField,
@@ -154,7 +154,7 @@ export function explainHeading(heading: Heading, note: ExportedColumns, areRoles
   throw new TableFault(
     'its columns differ from those that the export has noted; name the tags with --tags, or delete the sidecar file',
     {
-      answers: [`--tags ${(tags.length > 0 ? tags : unknown).join()}`],
+      answers: [shell`--tags ${(tags.length > 0 ? tags : unknown).join()}`],
     },
   )
 }

@@ -3,8 +3,8 @@
  * such as a latency, so the rows or a flag must show which it is. Pure.
  */
 
-import { quoteForShell } from '../../../engine/client.js'
-import { type Cell, type Role, type RowBlock, TableFault } from './cell.js'
+import { shell } from '../../../engine/client.js'
+import { type Cell, printMapFlag, type Role, type RowBlock, TableFault } from './cell.js'
 import { isWord, textOf } from './sources/cell-shapes.js'
 
 const NAME = /^(?:(ms|msecs?|millis|millitm|milli ?se[ck]\p{L}*)|[uµμ]s|[uµμ]secs?|micros|mi[ck]ro ?se[ck]\p{L}*)$/iu
@@ -37,8 +37,8 @@ export function withFraction(roles: readonly Role[], { heading, rows }: RowBlock
   if (counts.every((count) => count === 0) || (steps.length > 1 && steps.every((step) => step > 0))) return found
   const name = names[index]
   const answers = [
-    `--timestamp-column ${quoteForShell([...times, index].map((at) => names[at]).join())}`,
-    `--map ${quoteForShell(`${name}=field:${name}`)}`,
+    shell`--timestamp-column ${[...times, index].map((at) => names[at]).join()}`,
+    printMapFlag(name, `field:${name}`),
   ]
   throw new TableFault(`is ${name} a part of the time, or a reading? Add ${answers.join(' or ')}`, { answers })
 }

@@ -1,8 +1,7 @@
 /** The roles of a heading's columns, arranged for reading rows: the columns of the time, of tags and of fields. */
 
-import { quoteForShell } from '../../../engine/client.js'
 import type { FieldType } from '../../../engine/index.js'
-import { type Cell, type Heading, type Role, TableFault, type TimeUnit } from './cell.js'
+import { type Cell, type Heading, printMapFlag, type Role, TableFault, type TimeUnit } from './cell.js'
 
 export interface RowLayout {
   /** The column of the time, or those of its parts; empty when these rows have no time. */
@@ -86,12 +85,12 @@ function refuseTwice(wanted: readonly string[], what: string, names: readonly st
   if (twice === undefined) return
   const isOneName = names.filter((name) => name === twice).length > 1
   const advice = isOneName
-    ? `; the second is ${twice}_1 here: --map ${twice}_1=${what}:NAME. If these are not the names of the columns, --header-line N says where they are`
+    ? `; the second is ${twice}_1 here: ${printMapFlag(`${twice}_1`, `${what}:NAME`)}. If these are not the names of the columns, --header-line N says where they are`
     : ''
   const later = names
     .filter((name) => name === twice)
     .map((name, at) => `${name}_${at}`)
     .slice(1)
-  const answers = isOneName ? [later.map((name) => `--map ${quoteForShell(`${name}=${what}:${name}`)}`).join(' ')] : []
+  const answers = isOneName ? [later.map((name) => printMapFlag(name, `${what}:${name}`)).join(' ')] : []
   throw new TableFault(`two columns are the ${what} ${twice}${advice}`, { answers })
 }

@@ -3,7 +3,7 @@
  * of keys. Finds columns that flags name and no row has.
  */
 
-import { quoteForShell } from '../../../engine/client.js'
+import { shell } from '../../../engine/client.js'
 import {
   assignRoles,
   indexOfName,
@@ -87,10 +87,7 @@ export class TableColumns {
       if (text.startsWith('[{')) return name
       return text.startsWith('[') && TIME_LIST.test(name) ? name.replace(TIME_LIST, '$1') || '.' : []
     })
-    return [
-      ...lists.map((name) => `--rows ${quoteForShell(name)}`),
-      ...timeFlagsOf(heading.names, rows, this.#timeNames),
-    ]
+    return [...lists.map((name) => shell`--rows ${name}`), ...timeFlagsOf(heading.names, rows, this.#timeNames)]
   }
 
   /** The zone of times without one, in the block of the last `layoutOf`; '' = neither the file nor a flag names it. */
@@ -166,7 +163,9 @@ export class TableColumns {
     // A performance log states only its first offset, so a zone from the user is more exact.
     if (stated === undefined) return asked || (zoneOfPerformanceLog(names[0]) ?? '')
     if (asked !== '' && asked !== stated) {
-      this.remarks.add(`the file states that its times are in ${stated}, so --timezone ${asked} does not apply to them`)
+      this.remarks.add(
+        `the file states that its times are in ${stated}, so ${shell`--timezone ${asked}`} does not apply to them`,
+      )
     }
     return stated
   }
@@ -202,7 +201,7 @@ export class TableColumns {
     const name = names[next.index]
     const isPart = times.length > 1 && PART_NAMES.test(name) && !names.some((other) => /^max$/i.test(other))
     if (!isPart) return
-    const flag = `--timestamp-column ${quoteForShell([...parts, name].join(','))}`
+    const flag = shell`--timestamp-column ${[...parts, name].join(',')}`
     this.remarks.add(`${name} is stored as a field; if it is a part of the time, add ${flag}`)
   }
 

@@ -3,7 +3,7 @@
  * times are written and which type each field has. Later readings turn rows into points.
  */
 
-import { upsert } from '../../../engine/client.js'
+import { shell, upsert } from '../../../engine/client.js'
 import { SQL_TYPE } from '../../../engine/index.js'
 import { indexOfName } from './assign-roles.js'
 import type { Cell, Heading, RefuseLine, RowBlock, TableSource } from './cell.js'
@@ -211,7 +211,7 @@ export class TextTable implements PointTable {
             )
             .map(
               (column) =>
-                `a column has values and no name, so it is called ${column}; --map ${column}=skip leaves it out`,
+                `a column has values and no name, so it is called ${column}; ${shell`--map ${column}=skip`} leaves it out`,
             )
     if (this.isLocal) odd.push(UTC_ASSUMED)
     return [...(source.remarks ?? []), ...odd, ...this.#columns.remarks, ...this.#fields.oddities]

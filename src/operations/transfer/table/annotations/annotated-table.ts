@@ -3,10 +3,10 @@
  * value that its data type describes. A flag that says how to read a column overrides the annotation.
  */
 
-import { quoteForShell } from '../../../../engine/client.js'
+import { shell } from '../../../../engine/client.js'
 import type { FieldType } from '../../../../engine/index.js'
 import { indexOfName, parseMap, type RoleWishes } from '../assign-roles.js'
-import { type Cell, type DecimalSign, type Heading, type Role, TableFault } from '../cell.js'
+import { type Cell, type DecimalSign, type Heading, printMapFlag, type Role, TableFault } from '../cell.js'
 import type { TimeWishes } from '../values/decide-time.js'
 import { type IsMark, markTestOf } from '../values/missing-marks.js'
 import { isNoValue } from '../values/read-number.js'
@@ -96,7 +96,7 @@ export class AnnotatedTable {
     if (this.#options.roles.timestampColumns.length > 0 || this.#options.time.format !== '') return
     const names = times.map(({ name }) => name)
     throw new TableFault(`${names.join(' and ')} have the data type dateTime; name the time with --timestamp-column`, {
-      answers: names.map((name) => `--timestamp-column ${quoteForShell(name)}`),
+      answers: names.map((name) => shell`--timestamp-column ${name}`),
     })
   }
 
@@ -109,7 +109,7 @@ export class AnnotatedTable {
     if (type === 'dateTime' && time.format !== '') return UNCHANGED
     const isInteger = type === 'long' || type === 'unsignedLong'
     if ((isInteger || type === 'double') && format === '' && decimalSign === 'comma') return UNCHANGED
-    const asFloat = `--map ${quoteForShell(`${name}=field:${name}:float`)}`
+    const asFloat = printMapFlag(name, `field:${name}:float`)
     const read = cellReaderOf(
       isInteger && askedType === 'float' ? { type: 'double', format: format.replace(/:?strict/, '') } : column,
       () => remarks.add(`${name} has the data type ${type}, so its fractions are cut off; ${asFloat} keeps them`),
@@ -160,7 +160,7 @@ function spell({ type, format }: AnnotatedColumn): string {
 }
 
 function asString(name: string): string {
-  return `--map ${quoteForShell(`${name}=field:${name}:string`)}`
+  return printMapFlag(name, `field:${name}:string`)
 }
 
 /** `own`: the index of the template's column. Of the other templates, it may use only earlier ones. */

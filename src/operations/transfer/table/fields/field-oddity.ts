@@ -1,6 +1,6 @@
 /** Says why a column became text although it looks like numbers, and how it becomes numbers. */
 
-import { quoteForShell, shorten } from '../../../../engine/client.js'
+import { shell, shorten } from '../../../../engine/client.js'
 import type { FieldType } from '../../../../engine/index.js'
 import { type DecimalSign, type OddCell, TableFault } from '../cell.js'
 import type { ColumnProfile } from './column-profile.js'
@@ -50,7 +50,7 @@ export function oddityOf(
   }
   if (nested !== null) {
     const way = nested.first.text.startsWith('[{')
-      ? `; in JSON, --rows ${quoteForShell(field)} reads the objects of the array as rows`
+      ? shell`; in JSON, --rows ${field} reads the objects of the array as rows`
       : ''
     return `${field} is a string, because it has objects or arrays in ${nested.count} of its cells, the first in line ${nested.first.line}${way}`
   }

@@ -1,7 +1,7 @@
 /** A field whose type is to be decided, and the flag that decides it. */
 
-import { quoteForShell } from '../../../../engine/client.js'
 import type { FieldType } from '../../../../engine/index.js'
+import { printMapFlag } from '../cell.js'
 
 export interface FieldQuestion {
   readonly measurement: string
@@ -22,5 +22,5 @@ export const PLAIN_NUMBERS =
   'export plain numbers (in Grafana, turn off "Formatted data"; for nvidia-smi, use --format=csv,nounits)'
 
 export function mapTo({ column, field }: FieldQuestion, name: string, type: string): string {
-  return `--map ${quoteForShell(`${column || field}=field:${name}:${type}`)}`
+  return printMapFlag(column || field, `field:${name}:${type}`)
 }

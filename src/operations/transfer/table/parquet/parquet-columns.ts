@@ -4,9 +4,8 @@
  */
 
 import type { DuckDBType } from '@duckdb/node-api'
-import { quoteForShell } from '../../../../engine/client.js'
 import { literalPath, quoteIdentifier, quoteString } from '../../../../engine/index.js'
-import { type Role, TableFault } from '../cell.js'
+import { printMapFlag, type Role, TableFault } from '../cell.js'
 import { type FineColumn, hasFineTimes } from './fine-times.js'
 import type { ParquetReader } from './parquet-reader.js'
 
@@ -117,7 +116,7 @@ export function partitionColumn(name: string, text: string | null): FileColumn {
 /** Looks at the values where their type does not tell enough. Throws `TableFault` when they cannot arrive as they are. */
 export async function makeExact(reader: ParquetReader, column: FileColumn, role: Role): Promise<ParquetColumn> {
   const { name, type, value, text, leaves, isNested } = column
-  const skip = `--map ${quoteForShell(`${name}=skip`)}`
+  const skip = printMapFlag(name, 'skip')
   const refuse = (what: string): never => {
     throw new TableFault(
       `${name} has ${what}, which the import cannot read without loss; write it as a string, or leave it out with ${skip}`,
@@ -140,7 +139,7 @@ export async function makeExact(reader: ParquetReader, column: FileColumn, role:
   const [[isBinary]] = (await reader.ask(`SELECT count(${value}) > count(${text}) FROM ${reader.relation}`)).getRows()
   if (!isBinary) return column
   if (role.kind === 'field' && role.type === 'string') return { ...column, text: `hex(${value})` }
-  const hex = `--map ${quoteForShell(`${name}=field:${name}:string`)}`
+  const hex = printMapFlag(name, `field:${name}:string`)
   throw new TableFault(
     `${name} has bytes that are not UTF-8; ${hex} stores them as hexadecimal digits, ${skip} leaves them out`,
     {

@@ -6,8 +6,8 @@
  * one value in each `table`, and the tags stand before the fields. A flag changes only the column that it names.
  */
 
-import { quoteForShell } from '../../../../engine/client.js'
-import { type Cell, type Heading, type Role, type RowBlock, TableFault } from '../cell.js'
+import { shell } from '../../../../engine/client.js'
+import { type Cell, type Heading, printMapFlag, type Role, type RowBlock, TableFault } from '../cell.js'
 import { isNoValue, KIND, kindOf } from '../values/read-number.js'
 import { answerRole } from './known-headings.js'
 
@@ -119,7 +119,7 @@ function pivotedFields(open: readonly number[], answer: PivotedAnswer, remarks: 
         `${name} is a tag in the target, so each of its values makes a series; to make it a field, drop the measurement and import all files again`,
       )
     } else if (guessed.includes(column) && kind === 'whole' && tables.length > 0 && isLeading(column))
-      remarks.add(`${name} is stored as a field; if it is a tag, add --tags ${quoteForShell(name)}`)
+      remarks.add(`${name} is stored as a field; if it is a tag, add ${shell`--tags ${name}`}`)
   }
   return fields
 }
@@ -154,7 +154,7 @@ function checkApart(
   for (const [first, ...others] of groupRows(firstRows, key)) {
     const odd = guessed.find(({ at, isSteady }) => isSteady && others.some((row) => row[at] !== first[at]))
     if (odd === undefined) continue
-    const answers = [`--tags ${quoteForShell(odd.name)}`, `--map ${quoteForShell(`${odd.name}=field:${odd.name}`)}`]
+    const answers = [shell`--tags ${odd.name}`, printMapFlag(odd.name, `field:${odd.name}`)]
     throw new TableFault(
       `is ${odd.name} a tag? The answer has no annotations, and two of its tables would become one series without it; add ${answers.join(' or ')}`,
       { answers },

@@ -13,6 +13,7 @@
  * Home Assistant writes 21.0 as 21, so all numbers are floats. Source: the downloads in its frontend's panels.
  */
 
+import { shell } from '../../../../engine/client.js'
 import { parseMap, type RoleWishes, TIMESTAMP_NAMES } from '../assign-roles.js'
 import { type Cell, type Heading, type Role, type RowBlock, TableFault, type TableSource } from '../cell.js'
 import type { ExistingTypes } from '../fields/field-types.js'
@@ -209,7 +210,7 @@ function energyColumnOf(starts: readonly string[], { wishes }: Aim, remarks: Set
   const field = energyFieldOf(starts)
   if (field === null) {
     if (askedRole(PERIOD, wishes) !== null) return PERIOD
-    const [hour, day, month, minutes] = ENERGY_FIELDS.map((name) => `--map ${PERIOD}=field:${name}`)
+    const [hour, day, month, minutes] = ENERGY_FIELDS.map((name) => shell`--map ${PERIOD}=field:${name}`)
     // It has no `answers`, because the hint would offer a guess as a command to paste.
     throw new TableFault(
       `how long is the period that starts at ${starts[0]}? Import this file by itself, with ${hour} for an hour, ${day} for a day, ${month} for a month, or ${minutes} for five minutes`,

@@ -3,8 +3,7 @@
  * become columns too, joined as Telegraf joins them: `{"a":{"b":1}}` has the column `a_b`.
  */
 
-import { quoteForShell } from '../../../../engine/client.js'
-import { type Cell, type Role, type RowBlock, rowsPerBlock, TableFault } from '../cell.js'
+import { type Cell, printMapFlag, type Role, type RowBlock, rowsPerBlock, TableFault } from '../cell.js'
 import { AnswerRow } from './json-answers.js'
 import { cellOf, isObject, isWholeFloat, type JsonObject } from './json-values.js'
 
@@ -99,7 +98,7 @@ export class JsonBlock {
     const names = this.#nested.get(outermost) ?? new Set()
     this.#nested.set(outermost, names.add(name))
     if (names.size <= NESTED_KEYS_MAX) return
-    const whole = `--map ${quoteForShell(`${outermost}=field:${outermost}:string`)}`
+    const whole = printMapFlag(outermost, `field:${outermost}:string`)
     throw new TableFault(
       `the objects in ${outermost} have more than ${NESTED_KEYS_MAX} different keys, and each would be a field; ${whole} stores them as a JSON string`,
       { answers: [whole] },

@@ -3,7 +3,7 @@
  * of lines. The list may be inside an object, as web services write it. In JSON lines, a damaged line costs no other one.
  */
 
-import { quoteForShell } from '../../../../engine/client.js'
+import { shell } from '../../../../engine/client.js'
 import { openInput } from '../../open-input.js'
 import { type RefuseLine, type RowBlock, TableFault, type TableSource } from '../cell.js'
 import { parseTime } from '../values/read-time.js'
@@ -153,7 +153,7 @@ function namedList(object: JsonObject, wanted: string, line: number): readonly J
   throw new TableFault(
     `the object in line ${line} has no array of objects ${wanted}, and no arrays of equal length there`,
     {
-      answers: lists.slice(0, 3).map(({ path }) => `--rows ${quoteForShell(path)}`),
+      answers: lists.slice(0, 3).map(({ path }) => shell`--rows ${path}`),
     },
   )
 }

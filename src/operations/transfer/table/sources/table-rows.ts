@@ -3,7 +3,7 @@
  * belong to a new heading is held back until the next row of data shows what it is.
  */
 
-import { shorten } from '../../../../engine/client.js'
+import { shell, shorten } from '../../../../engine/client.js'
 import { AnnotatedTable, type AnnotationOptions } from '../annotations/annotated-table.js'
 import {
   type Annotation,
@@ -255,7 +255,7 @@ export class TableRows {
     const known = this.#heading.title ?? ''
     if (title === '' || title === known) return known
     if (!this.#hasData || this.#rules.isNamed(TITLE)) return title
-    const answers = [`--map ${TITLE}=tag:${TITLE}`, `--map ${TITLE}=skip`]
+    const answers = [shell`--map ${TITLE}=tag:${TITLE}`, shell`--map ${TITLE}=skip`]
     throw new TableFault(
       `the header in line ${line} has another title, ${JSON.stringify(shorten(title, 60))}; ${answers[0]} gives each title its own series, and ${answers[1]} joins the tables`,
       { answers },
@@ -264,7 +264,7 @@ export class TableRows {
 
   #addOddRow(row: FileRow, data: readonly Cell[]): void {
     if (!/^\d/.test(textOf(row.cells[this.#table.timeAt])) && resemblesHeading(row.cells, data, this.#table)) {
-      const flag = `--header-line ${row.line}`
+      const flag = shell`--header-line ${row.line}`
       if (!this.#hasData)
         throw new TableFault(`is line ${row.line} the header? If so, add ${flag}`, { answers: [flag] })
       throw new TableFault(`is line ${row.line} a new header? If so, split the file there; if not, delete the line`)

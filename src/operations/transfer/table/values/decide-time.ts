@@ -3,7 +3,7 @@
  * ambiguous, the error names the flag that decides.
  */
 
-import { quoteForShell } from '../../../../engine/client.js'
+import { shell } from '../../../../engine/client.js'
 import { type Cell, type RepeatedHour, TableFault, type TimeUnit } from '../cell.js'
 import { DateOrders } from './date-orders.js'
 import {
@@ -213,7 +213,7 @@ export class TimeProfile {
     const [code, meaning] = count === '25' ? ['%K', 'counts hours since midnight'] : ['%H%M', 'reads 130 as 01:30']
     return new TableFault(
       `${name}: ${count} is not an hour of the day; add --timestamp-format with a pattern that ends in ${code}, which ${meaning}`,
-      { answers: [sign === ' ' ? PATTERN_FLAG : `--timestamp-format ${quoteForShell(`${day} ${code}`)}`] },
+      { answers: [sign === ' ' ? PATTERN_FLAG : shell`--timestamp-format ${`${day} ${code}`}`] },
     )
   }
 
@@ -221,8 +221,8 @@ export class TimeProfile {
     const orders = this.#orders.candidates
     if (orders.length === 1) return orders[0]
     throw new TableFault(
-      `${name}: which is the day and which the ${orders.includes('ymd') ? 'year' : 'month'} in ${this.#openText}? Add --timestamp-format ${orders.join(' or ')}`,
-      { answers: orders.map((order) => `--timestamp-format ${order}`) },
+      `${name}: which is the day and which the ${orders.includes('ymd') ? 'year' : 'month'} in ${this.#openText}? Add ${shell`--timestamp-format ${orders.flatMap((order) => ['or', order]).slice(1)}`}`,
+      { answers: orders.map((order) => shell`--timestamp-format ${order}`) },
     )
   }
 
@@ -230,12 +230,12 @@ export class TimeProfile {
     const unit = likelyUnit(this.#extreme, nowMs)
     const half = Math.min(this.#numberCount, COMPACT_SAMPLE) / 2
     const dates = COMPACT_DATES.filter((_, at) => this.#compactCounts[at] > half).map(
-      ({ pattern }) => `--timestamp-format ${pattern}`,
+      ({ pattern }) => shell`--timestamp-format ${pattern}`,
     )
     if (dates.length > 0) {
       throw new TableFault(
         `${name}: is ${this.#extremeText} a date, or a count since 1970? Add ${dates.join(' or ')}, or name its unit with --timestamp-unit. ${PARTS_ADVICE}`,
-        { answers: [...others.filter((flag) => flag.includes(',')), ...dates, `--timestamp-unit ${unit ?? 's'}`] },
+        { answers: [...others.filter((flag) => flag.includes(',')), ...dates, shell`--timestamp-unit ${unit ?? 's'}`] },
       )
     }
     if (unit !== null) {
@@ -248,7 +248,7 @@ export class TimeProfile {
     const named = TIMED_UNITS.filter((one) => unitsInName(name).includes(one))
     const units = named.length > 0 ? named : TIMED_UNITS
     const answers =
-      isSerial && named.length === 0 ? ['--timestamp-format excel'] : units.map((one) => `--timestamp-unit ${one}`)
+      isSerial && named.length === 0 ? ['--timestamp-format excel'] : units.map((one) => shell`--timestamp-unit ${one}`)
     throw new TableFault(
       `${name}: what is ${this.#extremeText}? ${serial}Name its unit with --timestamp-unit s, ms, us or ns if it counts from 1970, or else its pattern with --timestamp-format. ${PARTS_ADVICE}`,
       { answers: [...others, ...answers] },
@@ -307,10 +307,10 @@ function formatOf(format: string): TimeFormat {
   const directive = unknownDirective(format)
   if (directive !== null) {
     const advice = directive === '%Z' ? '; without a pattern, the abbreviations of --timezone are read' : ''
-    throw new TableFault(`--timestamp-format ${format}: ${directive} is not supported${advice}`)
+    throw new TableFault(`${shell`--timestamp-format ${format}`}: ${directive} is not supported${advice}`)
   }
   throw new TableFault(
-    `--timestamp-format ${format} is not dmy, mdy, ymd, excel or a pattern such as "%d.%m.%Y %H:%M"`,
+    shell`--timestamp-format ${format} is not dmy, mdy, ymd, excel or a pattern such as "%d.%m.%Y %H:%M"`,
     {
       answers: ['--timestamp-format dmy', '--timestamp-format mdy'],
     },

@@ -6,6 +6,7 @@
  *   or by so much that their step stays the same    01:00 → 02:00 → 02:00
  */
 
+import { shell } from '../../../../engine/client.js'
 import { DAY_NS, zoneOffsetOf } from '../../../../engine/index.js'
 import { REPEATED_HOURS, type RepeatedHour, TableFault } from '../cell.js'
 import { fixedOffsetNs } from './parse-zone.js'
@@ -80,7 +81,7 @@ export class LocalClock {
     const clock = new Date(Number(doubt.firstNs / 1_000_000n)).toISOString().slice(0, 16).replace('T', ' ')
     throw new TableFault(
       `${path}: the clocks of ${this.#zone} show ${clock} twice, and the rows do not prove which hour they mean. If they are of several sensors, add --tags. Otherwise, --repeated-hour skips these rows, takes the first or the second hour, or trusts their order`,
-      { answers: REPEATED_HOURS.map((choice) => `--repeated-hour ${choice}`) },
+      { answers: REPEATED_HOURS.map((choice) => shell`--repeated-hour ${choice}`) },
     )
   }
 

@@ -1,6 +1,6 @@
 /** Reads the cells of one sheet of an .xlsx workbook. A formula gives the result that was saved with it. */
 
-import { quoteForShell } from '../../../../engine/client.js'
+import { shell } from '../../../../engine/client.js'
 import { type Cell, TableFault } from '../cell.js'
 import { kindOfFormat, type NumberKind, numberCell } from './sheet-numbers.js'
 import { relationsOf, walkPart } from './workbook-parts.js'
@@ -68,7 +68,7 @@ function hasValues(zip: Buffer, part: string): Promise<boolean> {
 }
 
 export function sheetFlags(names: readonly string[]): string[] {
-  return names.slice(0, 3).map((name) => `--sheet ${quoteForShell(name)}`)
+  return names.slice(0, 3).map((name) => shell`--sheet ${name}`)
 }
 
 function isTrue(text: string): boolean {
