@@ -90,12 +90,13 @@ export async function previewBox(
       `${field} >= ${printFloat(box.low)} AND ${field} <= ${printFloat(box.high)}`,
       ...printTagConditions(selection.tags),
     ].join(' AND '),
-  )
-  const seam = readSeam(warnings)
-  if (seam !== null)
-    refuse(
+  ).catch((error) => {
+    const seam = readSeam([(error as Error).message])
+    if (seam === null) throw error
+    return refuse(
       `the raw points before ${seam} (UTC) have expired, and the chart shows a rollup there. A box can change only the points from then on: begin it later, or type a REPAIR`,
     )
+  })
   const asked = { selection, box, correction }
   if (boxed.length === 0) return { ...asked, statement: '', points: [], changeCount: 0, warnings: [...warnings] }
   const condition = printCondition(boxed, field, isFloat)
