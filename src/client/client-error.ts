@@ -40,3 +40,8 @@ export class ClientError extends Error {
     this.hint = options.hint ?? null
   }
 }
+
+/** For a response whose content shows that it is not whole. A proxy may end one as if it were. */
+export function cutOff(): ClientError {
+  return new ClientError('unreachable', 'the response is truncated')
+}

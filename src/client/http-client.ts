@@ -18,6 +18,7 @@ import { parseAnswers } from './codec/parse-answers.js'
 import { parseResponse } from './codec/parse-exact-json.js'
 import { FLUX_DIALECT, parseFluxCsv, withFluxWarning } from './codec/parse-flux-csv.js'
 import { codeOf, isNotConnected, translateFailure } from './connection-failure.js'
+import { HTTP_1_ONLY } from './http-version.js'
 import { NODE_HEADER, NodePin } from './node-pin.js'
 import { isOwnRoute, OWN_PREFIX, refuseOldVersion } from './own-routes.js'
 import type { QueryAnswer } from './query-answer.js'
@@ -112,12 +113,14 @@ export class HttpClient implements Target {
   #closing: Promise<void> | null = null
   /** The version of HyperbyteDB in the last response. Null: another server has sent it. Undefined: there was none yet. */
   #ownVersion: string | null | undefined
+  #retry: ((request: () => Promise<Answer>) => Promise<Answer>) | null = null
   #tokenScheme: 'Bearer' | 'Token' = 'Bearer'
 
   private constructor(options: ClientOptions, undici: typeof import('undici')) {
     this.#options = options
     this.#request = undici.request
     this.#dispatcher = new undici.Agent({
+      ...HTTP_1_ONLY,
       headersTimeout: options.timeoutMs,
       bodyTimeout: options.timeoutMs,
       connect: {
@@ -144,6 +147,11 @@ export class HttpClient implements Target {
     return this
   }
 
+  /** Passes all further requests through `retry`, to which the 502 of a proxy is an error. Only for a client that changes nothing. */
+  repeatWith(retry: <T>(request: () => Promise<T>) => Promise<T>): void {
+    this.#retry = retry
+  }
+
   /** The node that the client stays with, if there is one. */
   get node(): number | null {
     return this.#pin?.node ?? null
@@ -166,7 +174,9 @@ export class HttpClient implements Target {
     const answer = await this.#call(get('/ping'))
     const text = await readText(answer)
     const version = header(answer, 'x-influxdb-version')
-    if (isFromTlsPort(text)) throw this.#refusal(answer, text, `${this.#host}/ping`)
+    // A proxy's own error page has no version.
+    if (isFromTlsPort(text) || (version === null && answer.statusCode >= 502))
+      throw this.#refusal(answer, text, `${this.#host}/ping`)
     if (version === null) throw new ClientError('unexpected', `${this.#host} responds, but is not a time-series server`)
     const ownVersion = header(answer, 'x-hyperbyte-version')
     return {
@@ -235,7 +245,7 @@ export class HttpClient implements Target {
     const answer = await (call.isFlux ? this.#queryFlux(call) : this.#query(call, true))
     answer.body.setEncoding('utf8')
     const pieces = this.#piecesOf(answer)
-    if (!call.isFlux) return yield* parseAnswers(pieces)
+    if (!call.isFlux) return yield* parseAnswers(pieces, call.text)
     const warning = Buffer.from(header(answer, 'x-hyperbyte-warning') ?? '', 'latin1').toString()
     yield* withFluxWarning(parseFluxCsv(pieces, call.epoch), () => warning)
   }
@@ -470,7 +480,12 @@ export class HttpClient implements Target {
   /** An old server gets no request to our own routes that changes something, and its responses to others are not used. */
   async #call(call: Call, pin?: NodePin): Promise<Answer> {
     if (isOwnRoute(call.path) && call.method !== 'GET') await this.refuseOldServer()
-    const answer = await this.#callWithinLimits(call, pin)
+    const ask = async (): Promise<Answer> => {
+      const answer = await this.#callWithinLimits(call, pin)
+      if (answer.statusCode !== 502 || this.#retry === null) return answer
+      throw this.#refusal(answer, await readText(answer), this.#host + call.path)
+    }
+    const answer = await (this.#retry?.(ask) ?? ask())
     // The error page of a proxy has no version.
     this.#ownVersion = header(answer, 'x-hyperbyte-version') ?? this.#ownVersion ?? null
     try {

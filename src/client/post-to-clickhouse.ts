@@ -2,6 +2,7 @@
 
 import type { Agent } from 'undici'
 import type { HttpPost } from '../engine/index.js'
+import { HTTP_1_ONLY } from './http-version.js'
 
 const CONNECT_MS_MAX = 3000
 
@@ -9,7 +10,12 @@ let agent: Agent | undefined
 
 export const postToClickHouse: HttpPost = async ({ url, headers, body, signal }) => {
   const undici = await import('undici')
-  agent ??= new undici.Agent({ headersTimeout: 0, bodyTimeout: 0, connect: { timeout: CONNECT_MS_MAX } })
+  agent ??= new undici.Agent({
+    ...HTTP_1_ONLY,
+    headersTimeout: 0,
+    bodyTimeout: 0,
+    connect: { timeout: CONNECT_MS_MAX },
+  })
   const length = body.reduce((sum, piece) => sum + piece.length, 0)
   try {
     const response = await undici.request(url, {

@@ -17,6 +17,8 @@ const KIND_OF_STATUS: ReadonlyMap<number, ClientErrorKind> = new Map([
   [401, 'denied'],
   [403, 'denied'],
   [404, 'missing'],
+  // A proxy responds with 502 while its server is down.
+  [502, 'unreachable'],
   [503, 'unreachable'],
   [504, 'unreachable'],
   [507, 'no-space'],

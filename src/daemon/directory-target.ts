@@ -72,7 +72,7 @@ export class DirectoryTarget implements Target {
   }
 
   query(call: QueryCall): AsyncIterable<QueryAnswer> {
-    if (!call.isFlux) return parseAnswers(this.#encode(call, true))
+    if (!call.isFlux) return parseAnswers(this.#encode(call, true), call.text)
     const warnings: string[] = []
     const csv = this.#encodeFlux(call, (text) => warnings.push(text))
     return withFluxWarning(parseFluxCsv(csv, call.epoch), () => warnings.join('; '))

@@ -13,6 +13,7 @@ import type { Readable } from 'node:stream'
 import { buildQueryString, type HttpRequest, HttpResponse } from '@smithy/core/protocols'
 import { Agent, type Dispatcher, EnvHttpProxyAgent, Pool } from 'undici'
 import { ClientError } from '../client/client-error.js'
+import { HTTP_1_ONLY } from '../client/http-version.js'
 import { type S3Settings, settingOf } from './s3-settings.js'
 
 const LOOPBACK = /^(localhost|127\..*|\[::1\])$/
@@ -84,17 +85,23 @@ function* slices(bytes: Uint8Array): Generator<Uint8Array> {
 function openDispatcher({ protocol, hostname }: URL, settings: S3Settings, signal: AbortSignal): Dispatcher {
   const { environment, caFile, timeoutMs } = settings
   const isTls = protocol === 'https:'
-  const connect = { signal, timeout: timeoutMs, ...(isTls && caFile !== null && { ca: readCaFile(caFile) }) }
+  const connect = {
+    ...HTTP_1_ONLY,
+    signal,
+    timeout: timeoutMs,
+    ...(isTls && caFile !== null && { ca: readCaFile(caFile) }),
+  }
   const variable = (name: string) => settingOf(environment, name.toLowerCase()) ?? settingOf(environment, name)
   const name = isTls ? 'HTTPS_PROXY' : 'HTTP_PROXY'
   const given = variable(name)
-  if (given === null || LOOPBACK.test(hostname)) return new Agent({ connect })
+  if (given === null || LOOPBACK.test(hostname)) return new Agent({ ...HTTP_1_ONLY, connect })
   // Many people leave out the scheme.
   const proxy = given.includes('://') ? given : `http://${given}`
   if (!URL.canParse(proxy)) {
     throw new ClientError('usage', `${name} is not an address`, { hint: `${name}=http://proxy:3128` })
   }
   return new EnvHttpProxyAgent({
+    ...HTTP_1_ONLY,
     httpProxy: proxy,
     httpsProxy: proxy,
     noProxy: variable('NO_PROXY') ?? '',

@@ -14,6 +14,13 @@ export function retryBusy<T>(request: () => Promise<T>, signal: AbortSignal): Pr
   return retry(request, signal, (error, count) => (isBusy(error) ? BUSY_WAITS_MS[count] : undefined))
 }
 
+/** Repeats a request while a proxy says that its server is down. */
+export function retryBadGateway<T>(request: () => Promise<T>, signal: AbortSignal): Promise<T> {
+  return retry(request, signal, (error, count) =>
+    (error as ClientError).status === 502 ? BUSY_WAITS_MS[count] : undefined,
+  )
+}
+
 /** Repeats work that the server has refused with 409, for as long as a cluster needs to notice that a node is down. */
 export function retryConflict<T>(work: () => Promise<T>, signal: AbortSignal): Promise<T> {
   const isConflict = (error: unknown) => error instanceof ClientError && error.status === 409
@@ -24,8 +31,7 @@ export function retryConflict<T>(work: () => Promise<T>, signal: AbortSignal): P
 export function retryUntilAvailable<T>(request: () => Promise<T>, warn: (text: string) => void): Promise<T> {
   let told = ''
   return retry(request, new AbortController().signal, (error, count) => {
-    // A proxy responds with 502 while its server is down.
-    if (!(error instanceof ClientError && (isBusy(error) || error.kind === 'no-space' || error.status === 502))) return
+    if (!(error instanceof ClientError && (isBusy(error) || error.kind === 'no-space'))) return
     if (error.message !== told) warn(`${error.message}; trying again`)
     told = error.message
     return Math.min(OUTLAST_WAIT_MS_MIN * 2 ** count, OUTLAST_WAIT_MS_MAX)

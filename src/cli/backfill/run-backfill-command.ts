@@ -23,6 +23,7 @@ import { describeSourceChanges } from '../../operations/backfill/source-changes.
 import { StateDirectory } from '../../operations/backfill/state-directory.js'
 import { readVersion2Target } from '../../operations/metadata/carry-aliases.js'
 import { asOfVersion2 } from '../../operations/metadata/carry-tasks.js'
+import { retryBadGateway } from '../../operations/retry.js'
 import { OperationError } from '../failure/operation-error.js'
 import { withFreeSpace } from '../failure/with-free-space.js'
 import { withClient } from '../open-client.js'
@@ -253,7 +254,8 @@ class Run {
 
   async run(places: readonly Place[]): Promise<OperationSummary> {
     const { flags } = this.#place
-    const { reporter, source } = this.#options
+    const { reporter, source, signal } = this.#options
+    if (source.kind === 'server') source.client.repeatWith((request) => retryBadGateway(request, signal))
     for (const place of places) await this.#begin(place)
     this.#refuseNothing()
     await this.#redo(flags.redo ?? [])

@@ -1,11 +1,13 @@
 /** Downloads an input of `influx write` or `influx apply`. */
 
 import { withoutLogin } from '../../client/address-login.js'
+import { HTTP_1_ONLY } from '../../client/http-version.js'
 import { failure } from './failure.js'
 
 export async function download<T>(url: string, read: (response: Response) => Promise<T>): Promise<T> {
   try {
-    const response = await fetch(url)
+    const { Agent, fetch } = await import('undici')
+    const response = (await fetch(url, { dispatcher: new Agent(HTTP_1_ONLY) })) as Response
     if (!response.ok) throw new Error(`the status is ${response.status}`)
     return await read(response)
   } catch (error) {

@@ -8,7 +8,7 @@
 
 import { isUtf8 } from 'node:buffer'
 import type { FieldType, PointColumns, TagSet } from '../../engine/client.js'
-import { ClientError } from '../client-error.js'
+import { ClientError, cutOff } from '../client-error.js'
 import { kindOfStatementError } from '../translate-answer.js'
 import { type ColumnBuilder, MeasurementBuilder } from './measurement-builder.js'
 
@@ -35,6 +35,8 @@ export class MsgpackColumnReader {
   #view = new DataView(this.#bytes.buffer)
   #pos = 0
   #isEnded = false
+  /** No result has come yet, or the last one says that its statement goes on. */
+  #isPartial = true
 
   // The rows read so far. Their series all have these columns.
   #builder: MeasurementBuilder | null = null
@@ -63,7 +65,7 @@ export class MsgpackColumnReader {
     for (;;) {
       const { value, done } = this.#run.next()
       if (done === true) return
-      if (value === MORE) throw new ClientError('unreachable', 'the response is truncated')
+      if (value === MORE) throw cutOff()
       yield value
     }
   }
@@ -79,7 +81,7 @@ export class MsgpackColumnReader {
   *#documents(): Generator<PointColumns | typeof MORE, void> {
     for (;;) {
       while (this.#pos === this.#bytes.length) {
-        if (this.#isEnded) {
+        if (this.#isEnded && !this.#isPartial) {
           yield* this.#takeRows()
           return
         }
@@ -95,10 +97,12 @@ export class MsgpackColumnReader {
   }
 
   *#result(): Generator<PointColumns | typeof MORE, void> {
+    this.#isPartial = false
     for (let left = yield* this.#value(readMapLength); left > 0; left--) {
       const key = yield* this.#value(readText)
       if (key === 'error') throw failure(yield* this.#value(readText))
       if (key === 'messages') yield* this.#messages()
+      else if (key === 'partial') this.#isPartial = (yield* this.#value(readByte)) === 0xc3
       else if (key !== 'series') yield* this.#value(skipValue)
       else for (let series = yield* this.#value(readArrayLength); series > 0; series--) yield* this.#oneSeries()
     }

@@ -13,7 +13,7 @@ import {
   NANOSECONDS_PER,
   type TimeUnit,
 } from '../../engine/client.js'
-import { ClientError } from '../client-error.js'
+import { ClientError, cutOff } from '../client-error.js'
 import type { AnswerSeries, AnswerValue, QueryAnswer } from '../query-answer.js'
 
 /** The dialect to ask for. Without the annotation `default`, each row names its result. */
@@ -41,7 +41,7 @@ export async function* parseFluxCsv(pieces: AsyncIterable<string>, epoch: string
     for (const item of csv.read(piece)) reader.add(item)
     yield* reader.answers.splice(0)
   }
-  if (csv.rest !== '') throw notFlux(csv.rest)
+  if (!csv.mayEnd) throw csv.annotations.size === 0 && !csv.rest.startsWith('#') ? notFlux(csv.rest) : cutOff()
   reader.end()
   yield* reader.answers
 }
@@ -149,5 +149,5 @@ function exactInteger(value: string | bigint): number | bigint {
 }
 
 function notFlux(text: string): ClientError {
-  return new ClientError('unexpected', `the response is cut off, or is not annotated CSV: ${text.slice(0, 80)}`)
+  return new ClientError('unexpected', `the response is not annotated CSV: ${text.slice(0, 80)}`)
 }

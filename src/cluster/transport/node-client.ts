@@ -4,6 +4,7 @@ import { pipeline, type Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { Agent, type Dispatcher } from 'undici'
 import type { Cancellation, ClusterNodeView, RepairOutcome } from '../../client/documents/cluster-documents.js'
+import { HTTP_1_ONLY } from '../../client/http-version.js'
 import {
   decodeShards,
   type ErrorCode,
@@ -61,7 +62,7 @@ export class NodeClient {
   constructor(sender: () => Sender, secrets: Secrets) {
     this.#sender = sender
     const connect = { ...tlsOfClient(secrets), maxCachedSessions: 0, timeout: CONNECT_MS_MAX }
-    this.#agent = new Agent({ connect, bodyTimeout: SILENCE_MS_MAX, pipelining: 1 })
+    this.#agent = new Agent({ ...HTTP_1_ONLY, connect, bodyTimeout: SILENCE_MS_MAX, pipelining: 1 })
   }
 
   /** Returns the peer's immediate responses. Later ones arrive in the peer's own requests. */

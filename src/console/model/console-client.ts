@@ -64,7 +64,7 @@ export class ConsoleClient implements QueryTarget {
     const params = { db: database, rp: retentionPolicy, epoch, chunked: 'true', ...rollups, ...key }
     const [path, body] = call.isSql ? ['/sql', { query: text }] : ['/query', new URLSearchParams({ q: text })]
     const response = await this.#send(path, { method: 'POST', params, body, signal }, call.isSql ? text : null)
-    yield* parseAnswers(readText(response, signal))
+    yield* parseAnswers(readText(response, signal), text)
   }
 
   async #send(path: string, call: RouteCall, sql: string | null = null): Promise<Response> {

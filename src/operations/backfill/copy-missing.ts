@@ -11,12 +11,14 @@ import type { Target } from '../../client/target.js'
 import { toDurationMs } from '../../client/text/parse-go-duration.js'
 import { rangeSetOf } from '../../engine/client.js'
 import type { TimeRange } from '../../engine/index.js'
-import { isResourceLimit } from '../retry.js'
+import { isResourceLimit, retryBusy } from '../retry.js'
 import { compareDigests, digestOf } from '../rows/digest.js'
 import { countValues, readRows } from '../rows/read-rows.js'
+import { SliceReader } from '../rows/slice-reader.js'
 import { subtractRanges } from '../rows/time-ranges.js'
+import { WorkList } from '../rows/work-list.js'
 import { type PlannedMeasurement, type PlannedPolicy, toRange } from './backfill-plan.js'
-import { copyRange } from './copy-slice.js'
+import { copySlice } from './copy-slice.js'
 import { doneSlices } from './journal.js'
 import { isResultOf, type View } from './list-views.js'
 import { outputsOf, type Place } from './query-outputs.js'
@@ -66,7 +68,9 @@ export async function copyChanged(views: readonly View[], options: MissingOption
     const tables = [tableOf(source, plan.source.database, measurement), tableOf(target, targetDatabase, measurement)]
     for (const range of comparableRanges(measurement, options)) {
       await guard.pass(signal)
-      const [here, there] = await Promise.all(tables.map((table) => digestOf(readRows({ range, signal, ...table }))))
+      const [here, there] = await Promise.all(
+        tables.map((table) => retryBusy(() => digestOf(readRows({ range, signal, ...table })), signal)),
+      )
       if (compareDigests(here.fields(), there.fields()).length > 0) await search.copy(measurement, range)
     }
   }
@@ -112,7 +116,7 @@ class Search implements CopiedCounts {
   /** `ranges`: ascending, at least one. */
   async compare(measurement: PlannedMeasurement, ranges: readonly TimeRange[]): Promise<void> {
     const span = { startNs: ranges[0].startNs, endNs: ranges.at(-1)!.endNs }
-    const count = await this.#differingCount(measurement, span)
+    const count = await retryBusy(() => this.#differingCount(measurement, span), this.#options.signal)
     if (count === 0) return
     if (ranges.length === 1 && (count <= COPIED_COUNT_MAX || span.endNs - span.startNs <= COPIED_NS_MIN)) {
       return await this.copy(measurement, span)
@@ -147,9 +151,16 @@ class Search implements CopiedCounts {
   }
 
   async copy(measurement: PlannedMeasurement, range: TimeRange): Promise<void> {
-    const tally = await copyRange(measurement, range, this.#options)
-    this.rowCount += tally.rowCount
-    this.pointCount += tally.pointCount
+    const { source, plan, progress, signal } = this.#options
+    const table = tableOf(source, plan.source.database, measurement)
+    const work = new WorkList([{ ...table, ranges: [range], done: [] }])
+    const reader = new SliceReader({ work, tableOf: () => table, warn: (text) => progress.warn(text), signal })
+    await reader.run(async (slice, rows) => {
+      const tally = await copySlice({ slice, measurement, rows }, { ...this.#options, onRows: () => {} })
+      this.rowCount += tally.rowCount
+      this.pointCount += tally.pointCount
+      work.finish(slice, tally.pointCount / this.#options.slicePointCount)
+    })
   }
 }
 

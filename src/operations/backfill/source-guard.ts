@@ -5,6 +5,7 @@
  */
 
 import type { RateClock } from '../rate-limiter.js'
+import { retryBusy } from '../retry.js'
 import type { QuietHours } from './quiet-hours.js'
 import { quietMs } from './quiet-hours.js'
 
@@ -54,14 +55,14 @@ export class SourceGuard {
   async #wait(signal: AbortSignal): Promise<void> {
     await this.#waitForQuietHours(signal)
     if (this.#options.loadMax === 0) return
-    await this.#probeIfDue()
+    await retryBusy(() => this.#probeIfDue(), signal)
     if (this.#p95Ms() <= this.#limitMs) return
     this.#options.onWait(`the source responds in ${Math.round(this.#p95Ms())} ms, waiting`)
     let fastCount = 0
     for (let waitedMs = 0; fastCount < FAST_PROBES && waitedMs < PAUSE_MS_MAX; waitedMs += PAUSE_MS) {
       await this.#options.clock.sleep(PAUSE_MS, signal)
       this.waitedMs += PAUSE_MS
-      fastCount = (await this.#probe()) <= this.#limitMs ? fastCount + 1 : 0
+      fastCount = (await retryBusy(() => this.#probe(), signal)) <= this.#limitMs ? fastCount + 1 : 0
     }
     this.#recentMs = []
   }

@@ -9,16 +9,20 @@ function answer(...results: unknown[]): Uint8Array {
   return Buffer.concat(results.map((result) => encode({ results: [result] }, { useBigInt64: true })))
 }
 
-function series(tags: Record<string, string>, values: readonly unknown[][], partial = true) {
+function series(tags: Record<string, string>, values: readonly unknown[][], partial = false) {
   const columns = ['time', 'f', 'i', 's', 'b', 'n']
-  return { statement_id: 0, series: [{ name: 'm', tags, columns, values, partial }], partial: true }
+  return { statement_id: 0, series: [{ name: 'm', tags, columns, values, partial }], partial }
 }
 
 const BYTES = answer(
-  series({ host: '', rack: '1' }, [
-    [-5_000_000_000n, 1.5, null, 'ä', true, null],
-    [100, 2.5, -3, null, null, null],
-  ]),
+  series(
+    { host: '', rack: '1' },
+    [
+      [-5_000_000_000n, 1.5, null, 'ä', true, null],
+      [100, 2.5, -3, null, null, null],
+    ],
+    true,
+  ),
   series({ host: '', rack: '1' }, [[2n ** 62n, null, 2n ** 63n - 1n, '', null, null]]),
   series({ host: 'b', rack: '' }, [[7, null, 65_536, null, false, null]]),
 )
@@ -68,6 +72,7 @@ test('long series are cut', () => {
 
 test('a failure inside the answer is an error, and so is an answer that stops', () => {
   expect(() => read(answer({ statement_id: 0, error: 'database not found: x' }), 10)).toThrow('database not found')
+  for (const bytes of [answer(series({}, [], true)), answer()]) expect(() => read(bytes, 10)).toThrow('is truncated')
   expect(() => read(BYTES.subarray(0, BYTES.length - 3), 10)).toThrow('is truncated')
   expect(() => read(answer(series({}, [[1, 'text', null, null, null, null]])), 10, [['f', ['float']]])).toThrow(
     'unexpected response',

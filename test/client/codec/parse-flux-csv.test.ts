@@ -21,7 +21,7 @@ test('values keep their digits, quotes and line breaks, wherever the response is
 })
 
 test('a long table stays one series', async () => {
-  const [{ series }] = await parse([HEAD, ROW.repeat(10_001), ROW.replace(',0,', ',1,')])
+  const [{ series }] = await parse([HEAD, ROW.repeat(10_001), ROW.replace(',0,', ',1,'), '\r\n'])
   expect(series!.map(({ values }) => values!.length)).toEqual([10_001, 1])
 })
 
@@ -33,6 +33,6 @@ test.each(['', '#datatype,string,string\r\n#group,true,true\r\n'])(
   },
 )
 
-test.each([HEAD + ROW.slice(0, -3), '<html>\n'])('a broken response fails: %#', async (text) => {
-  await expect(parse([text])).rejects.toThrow('is cut off, or is not annotated CSV')
+test.each([HEAD + ROW.slice(0, -3), HEAD + ROW, '<html>\n'])('a broken response fails: %#', async (text) => {
+  await expect(parse([text])).rejects.toThrow(text.startsWith('#') ? 'is truncated' : 'is not annotated CSV')
 })

@@ -59,5 +59,5 @@ async function printResponse(pieces: AsyncIterable<string>, isRaw: boolean): Pro
     await printText(text)
     if (error !== null) throw failure(error)
   }
-  if (csv.rest !== '') throw failure('the response is cut off')
+  if (!csv.mayEnd) throw failure('the response is cut off')
 }

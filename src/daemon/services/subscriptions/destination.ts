@@ -5,6 +5,7 @@
 
 import { createSocket } from 'node:dgram'
 import { createRequire } from 'node:module'
+import { HTTP_1_ONLY } from '../../../client/http-version.js'
 
 export interface DestinationTarget {
   readonly database: string
@@ -39,6 +40,7 @@ function openHttp(
   // Only now, because loading it adds a tenth of a second to the start.
   const { Agent, request } = createRequire(import.meta.url)('undici') as typeof import('undici')
   const dispatcher = new Agent({
+    ...HTTP_1_ONLY,
     headersTimeout: timeoutMs,
     bodyTimeout: timeoutMs,
     connect: {

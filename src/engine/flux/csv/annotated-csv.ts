@@ -34,7 +34,13 @@ export class AnnotatedCsvReader {
   readonly annotations = new Map<string, readonly string[]>()
   /** The text after the last complete record. */
   rest = ''
-  #header: readonly string[] | null = null;
+  #header: readonly string[] | null = null
+  #isInBlock = false
+
+  /** Whether a response may end here. An empty line follows each result, and nothing follows an error. */
+  get mayEnd(): boolean {
+    return this.rest === '' && !this.#isInBlock
+  }
 
   *read(piece: string): Generator<CsvItem> {
     const text = this.rest + piece
@@ -42,6 +48,7 @@ export class AnnotatedCsvReader {
     for (let record = recordAt(text, at); record !== null; record = recordAt(text, at)) {
       at = record.end
       const { cells } = record
+      this.#isInBlock = cells.length > 0 && this.#header?.[1] !== 'error'
       if (cells.length === 0 || cells[0].startsWith('#')) {
         if (cells.length > 0) this.annotations.set(cells[0], cells)
         this.#header = null
