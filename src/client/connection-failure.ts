@@ -34,10 +34,15 @@ const UNKNOWN_AUTHORITY: TlsFailure = {
   hint: "pass the CA's PEM file with FLAG-ca-file; FLAG-insecure accepts any certificate",
 }
 const NO_TLS: TlsFailure = { reason: 'it does not use TLS', hint: 'use an address with http://' }
+const CLIENT_CERTIFICATE: TlsFailure = {
+  reason: 'it demands a client certificate, which hyperbyte cannot present',
+  hint: "connect through a proxy that presents one; a backfill can also copy from InfluxDB's files with --source DIR",
+}
 
 const TLS_FAILURES: ReadonlyMap<string, TlsFailure> = new Map([
   ['ERR_SSL_WRONG_VERSION_NUMBER', NO_TLS],
   ['ERR_SSL_PACKET_LENGTH_TOO_LONG', NO_TLS],
+  ['ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED', CLIENT_CERTIFICATE],
   ['DEPTH_ZERO_SELF_SIGNED_CERT', UNKNOWN_AUTHORITY],
   ['SELF_SIGNED_CERT_IN_CHAIN', UNKNOWN_AUTHORITY],
   ['UNABLE_TO_GET_ISSUER_CERT', UNKNOWN_AUTHORITY],

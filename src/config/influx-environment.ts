@@ -1,18 +1,19 @@
 /**
  * Checks InfluxDB's environment variables. A user who sets `INFLUXDB_HTTP_AUTH_ENABLED=true` must not get a server without
  * authentication. So the server refuses variables that decide who can reach which data, until the user sets our option.
+ * A variable for a section of influxdb.conf is judged like its key in that file, also if it is unknown here.
  * The variables of inputs are options (inputs/load-inputs.ts). One warning lists all other variables.
  * With `--from-influxdb`, the variables of all options and of InfluxDB's image apply, unless the server takes the place of 2.x.
  */
 
 import { shell } from '../engine/client.js'
-import { IGNORED_KEYS } from './ignored-keys.js'
+import { IGNORED_KEYS, isIgnoredKey } from './ignored-keys.js'
 import { INFLUX_FOLDER_KEYS, influxName } from './influx-file.js'
 import { isInputVariable } from './inputs/load-inputs.js'
 import { ConfigError } from './load-config.js'
 import type { LoadedConfig } from './loaded-config.js'
 import { CONFIG_KEYS, type ConfigKey, environmentName, optionRow } from './option-table.js'
-import { isOn, refusalOfInfluxKey } from './protective-settings.js'
+import { isOn, mayAskForProtection, refusalOfInfluxKey } from './protective-settings.js'
 
 /** Options that turn a protection on. */
 const SWITCHES: readonly ConfigKey[] = [
@@ -37,6 +38,11 @@ const CONFIG_PATH = 'INFLUXDB_CONFIG_PATH'
 const ADMIN_PASSWORD = 'INFLUXDB_ADMIN_PASSWORD'
 /** InfluxDB's image sets up an empty volume with these. */
 const OF_IMAGE = /^INFLUXDB_(DB|ADMIN_(USER|PASSWORD)|(READ_|WRITE_)?USER(_PASSWORD)?)$/
+/** A section of influxdb.conf, the index of an input, a key, and the index in a list. */
+const OF_SECTION =
+  /^INFLUXDB_(META|DATA|COORDINATOR|RETENTION|MONITOR|HTTP|SUBSCRIBER|TLS|UDP|GRAPHITE|COLLECTD|OPENTSDB)_(?:\d+_)?(\w+?)(?:_\d+)?$/
+/** Kubernetes makes these from the name of a service, such as `influxdb-http`. */
+const OF_SERVICE = /_SERVICE_(HOST|PORT)|_PORT(_\d+_[A-Z_]+)?$/
 
 export interface InfluxEnvironment {
   readonly environment: Readonly<Record<string, string | undefined>>
@@ -110,6 +116,14 @@ function refusalOfOther({ values }: LoadedConfig, name: string, raw: string): st
   if (name === ADMIN_PASSWORD && values['http.auth-enabled'] && values['http.admin-password'] === '') {
     return 'creates no admin here, and until there is one, any client can become it; set HYPERBYTE_HTTP_ADMIN_PASSWORD and HYPERBYTE_HTTP_ADMIN_USER instead'
   }
-  const key = [...IGNORED_KEYS, 'retention.enabled'].find((each) => influxName(each) === name)
-  return key === undefined ? null : refusalOfInfluxKey(key, raw, values)
+  const [, section, rest] = OF_SECTION.exec(name) ?? []
+  if (section === undefined || isInputVariable(name) || OF_SERVICE.test(name)) return null
+  const written = `${section}.${rest.replaceAll('_', '-')}`.toLowerCase()
+  if (written === 'subscriber.root-ca-paths')
+    return 'is not read here; list these files in HYPERBYTE_SUBSCRIBER_CA_CERTS'
+  const key = [...CONFIG_KEYS, ...IGNORED_KEYS].find((each) => influxName(each) === influxName(written))
+  if (key !== undefined || isIgnoredKey(written)) return refusalOfInfluxKey(key ?? written, raw, values)
+  return mayAskForProtection(written, raw, CONFIG_KEYS)
+    ? 'is unknown here, and may ask for a protection that the server would not provide; correct its name, or remove it'
+    : null
 }

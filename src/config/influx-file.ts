@@ -28,3 +28,11 @@ export function presentNameOf(key: string): string {
   const isKnown = (name: string) => (CONFIG_KEYS as readonly string[]).includes(name) || isIgnoredKey(name)
   return [key, lower, lower.replace(/^cluster\./, 'coordinator.')].find(isKnown) ?? key
 }
+
+/** Moves the table `subscriber.root-ca` into the list `subscriber.ca-certs`, because influxd trusts the CAs of both. */
+export function joinRootCa(written: Map<string, unknown>): void {
+  const keys = ['ca-certs', 'root-ca.paths', 'root-ca.include-system'].map((name) => `subscriber.${name}`)
+  const [file, paths = [], hasSystem] = keys.map((key) => written.get(key))
+  if (keys.filter((key) => written.delete(key)).length === 0) return
+  written.set(keys[0], [file, paths, hasSystem === true && 'system'].flat().filter(Boolean))
+}

@@ -10,7 +10,14 @@ import { withoutCredentials } from '../client/address-login.js'
 import type { Candidate, ConfigFile, ConfigSources, Layer, Origin } from './config-sources.js'
 import { fitCache, fitValue, MEMORY_PARTS } from './fit-tuning.js'
 import { IGNORED_KEYS, isIgnoredKey } from './ignored-keys.js'
-import { INFLUX_FOLDER_KEYS, type InfluxFolders, influxName, isInfluxFile, presentNameOf } from './influx-file.js'
+import {
+  INFLUX_FOLDER_KEYS,
+  type InfluxFolders,
+  influxName,
+  isInfluxFile,
+  joinRootCa,
+  presentNameOf,
+} from './influx-file.js'
 import { findOpenBackupPort, INMEM_LIMITS, type InfluxKeys, isTsi1, judgeInfluxKeys } from './influx-keys.js'
 import { INPUT_KINDS, inputRows } from './inputs/input-options.js'
 import { type InputSections, isInputVariable, loadInputs, warningsOfInput } from './inputs/load-inputs.js'
@@ -346,6 +353,7 @@ function readTable(
     inputSections.push({ kind, tables: kept, origin, isInflux })
   }
   const written = new Map(flattenTable(rest))
+  joinRootCa(written)
   for (const [name, raw] of written) {
     const key = isInflux ? presentNameOf(name) : name
     if (key !== name && written.has(key)) {

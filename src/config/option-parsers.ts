@@ -125,24 +125,7 @@ export function integer(bounds: Bounds): OptionParser<number> {
   }
 }
 
-const SIZE_UNITS = new Map([
-  ['', 1],
-  ['b', 1],
-  ['k', 2 ** 10],
-  ['kb', 2 ** 10],
-  ['kib', 2 ** 10],
-  ['m', 2 ** 20],
-  ['mb', 2 ** 20],
-  ['mib', 2 ** 20],
-  ['g', 2 ** 30],
-  ['gb', 2 ** 30],
-  ['gib', 2 ** 30],
-  ['t', 2 ** 40],
-  ['tb', 2 ** 40],
-  ['tib', 2 ** 40],
-])
-
-/** A size in bytes. All units are binary, because InfluxDB's `25m` means mebibytes. */
+/** A size in bytes. As in InfluxDB, `25m` and `25MiB` are binary, and `25MB` is decimal. */
 export function size(bounds: Bounds): OptionParser<number> {
   const range = `${printSize(bounds.min)} to ${printSize(bounds.max)}`
   const describe = `bytes, or with k, m, g, t (binary): ${range}`
@@ -159,9 +142,10 @@ export function size(bounds: Bounds): OptionParser<number> {
 }
 
 function parseSize(raw: string): number {
-  const match = /^(\d+)\s*([a-z]*)$/i.exec(raw.trim())
-  if (match === null) return Number.NaN
-  return Number(match[1]) * (SIZE_UNITS.get(match[2].toLowerCase()) ?? Number.NaN)
+  const [, count, letter = '', suffix] =
+    /^(\d+(?:\.\d+)?)\s*(?:([kmgt])(b|ib?)?|b)?$/.exec(raw.trim().toLowerCase()) ?? []
+  const bytes = Number(count) * (suffix === 'b' ? 1000 : 1024) ** ['', 'k', 'm', 'g', 't'].indexOf(letter)
+  return letter === '' ? bytes : Math.round(bytes)
 }
 
 function printSize(bytes: number): string {

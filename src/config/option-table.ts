@@ -707,10 +707,10 @@ export const OPTIONS = {
     text: 'Do not verify the certificates of https destinations.',
   }),
   'subscriber.ca-certs': option<string>({
-    parser: text,
+    parser: { ...text, isList: true },
     default: '',
     scope: 'start',
-    text: 'PEM file with the only CAs to trust for https destinations. Empty: the default CAs.',
+    text: 'PEM files with the only CAs to trust for https destinations, comma-separated. `system` adds the default CAs. Empty: the default CAs.',
   }),
   'subscriber.write-concurrency': option<number>({
     parser: integer({ min: 1, max: 10_000 }),

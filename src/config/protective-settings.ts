@@ -26,7 +26,7 @@ const ALWAYS_EXPIRES =
 
 /** Words in the name of a setting, and how to get that protection here. */
 const WAYS: readonly (readonly [words: RegExp, way: string])[] = [
-  [/^(m?tls|ssl|https|certs?|certificate)$/, TLS_WAY],
+  [/^(m?tls|ssl|https|certs?|certificate|ca)$/, TLS_WAY],
   [/^(auth|authentication|authorization|passwords?|tokens?|jwt|secret)$/, AUTH_WAY],
   [/^encrypt(ed|ion)?$/, `${TLS_WAY}; the server does not encrypt its files`],
 ]
@@ -66,6 +66,13 @@ export function mayAskForProtection(key: string, raw: unknown, known: readonly s
 /** For a key of InfluxDB that has no option here. Returns why the server refuses it, or null. */
 export function refusalOfInfluxKey(key: string, raw: unknown, values: ConfigValues): string | null {
   switch (key) {
+    case 'http.https-client-auth-type':
+    case 'opentsdb.client-auth-type':
+      return refusalOfClientAuth(raw)
+    case 'subscriber.certificate':
+      return isOff(raw)
+        ? null
+        : 'cannot be applied, because the server presents no client certificate; remove it, and let a proxy present it'
     case 'http.enabled':
       return isOff(raw)
         ? 'is false, but this server always has its HTTP API; remove it, and limit who reaches the API with http.bind-address'
@@ -80,4 +87,11 @@ export function refusalOfInfluxKey(key: string, raw: unknown, values: ConfigValu
       // The clustered edition has its authentication and TLS between nodes here.
       return key.startsWith('meta.') && !isOff(raw) ? refusalByName(key) : null
   }
+}
+
+/** With the three other types, InfluxDB also admits a client without a certificate. */
+export function refusalOfClientAuth(type: unknown): string | null {
+  return /^(|NoClientCert|RequestClientCert|VerifyClientCertIfGiven)$/i.test(String(type))
+    ? null
+    : 'demands client certificates, which this server cannot check; put a proxy that checks them before the server, and then remove it'
 }

@@ -1,13 +1,18 @@
 /** Reads the CAs that the server trusts for the https destinations of subscriptions. */
 
 import { readFileSync } from 'node:fs'
+import { getCACertificates } from 'node:tls'
 import { ConfigError } from './load-config.js'
 import type { ConfigValues } from './option-table.js'
 
 /** Returns PEM; null = the default CAs. Throws `ConfigError`. */
 export function readSubscriberCa(values: ConfigValues): string | null {
-  const path = values['subscriber.ca-certs']
-  if (path === '') return null
+  const paths = values['subscriber.ca-certs']
+  return paths === '' ? null : paths.split(',').flatMap(readPem).join('\n')
+}
+
+function readPem(path: string): string | string[] {
+  if (path === 'system') return getCACertificates()
   let text: string
   try {
     text = readFileSync(path, 'latin1')

@@ -1,11 +1,12 @@
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { checkInfluxEnvironment } from '../../src/config/influx-environment.js'
 import { loadConfig } from '../../src/config/load-config.js'
 
 const MACHINE = { memoryBytes: 2 ** 33, cpuCount: 2 }
 
-function check(environment: Readonly<Record<string, string>>, isFileNamed = false, text = '') {
+function check(environment: Readonly<Record<string, string>>, isFileNamed = false, text = '', isFromInfluxdb = false) {
   const sources = {
+    isFromInfluxdb,
     flags: new Map(),
     environment,
     files: [{ path: 'influxdb.conf', text }],
@@ -73,4 +74,33 @@ test('the variables of an input are options, and only unknown ones are ignored',
   })
   expect(inputs).toMatchObject([{ kind: 'graphite', values: { enabled: true }, faults: [] }])
   expect(warnings).toEqual([expect.stringMatching(/ignored: INFLUXDB_UDP_SERVICE_HOST$/)])
+})
+
+describe.each([false, true])('a variable for a section, with --from-influxdb: %s', (isFromInfluxdb) => {
+  test.each([
+    ['INFLUXDB_HTTP_HTTPS_CLIENT_AUTH_TYPE', 'RequireAndVerifyClientCert', 'demands client certificates'],
+    ['INFLUXDB_OPENTSDB_0_CLIENT_AUTH_TYPE', 'RequireAnyClientCert', 'demands client certificates'],
+    ['INFLUXDB_SUBSCRIBER_ROOT_CA_PATHS_0', 'ca.pem', 'HYPERBYTE_SUBSCRIBER_CA_CERTS'],
+    ['INFLUXDB_META_AUTH_ENABLED', 'true', 'asks for a protection'],
+    ['INFLUXDB_HTTP_NEXT_AUTH_METHOD', 'oidc', 'may ask for a protection'],
+    ['INFLUXDB_UDP_1_TLS_ENABLED', 'true', 'may ask for a protection'],
+    ['INFLUXDB_HTTP_ATUH_ENABLED', 'true', 'may ask for a protection'],
+    ['INFLUXDB_HTTP_HEADERS_X_FRAME_OPTIONS', 'deny', 'may ask for a protection'],
+  ])('%s=%s stops the start', (name, raw, reason) => {
+    expect(() => check({ [name]: raw }, false, '', isFromInfluxdb)).toThrow(new RegExp(`${name} .*${reason}`))
+  })
+
+  test.each([
+    ['INFLUXDB_HTTP_HTTPS_CLIENT_AUTH_TYPE', 'NoClientCert'],
+    ['INFLUXDB_HTTP_HTTPS_CLIENT_CA_PATHS_0', 'ca.pem'],
+    ['INFLUXDB_HTTP_NEXT_AUTH_METHOD', 'false'],
+    ['INFLUXDB_DATA_NEXT_CACHE_SIZE', '1g'],
+    ['INFLUXDB_TOKEN', 'secret'],
+    ['INFLUXDB_ADMIN_USER_PASSWORD', 'secret'],
+    ['INFLUXDB_V2_SSL_CA_CERT', 'ca.pem'],
+    ['INFLUXDB_HTTP_SERVICE_PORT_HTTPS', '443'],
+    ['INFLUXDB_TLS_PORT_443_TCP_ADDR', '10.0.0.1'],
+  ])('%s=%s gets a warning', (name, raw) => {
+    expect(check({ [name]: raw }, false, '', isFromInfluxdb).warnings).toEqual([expect.stringContaining(name)])
+  })
 })

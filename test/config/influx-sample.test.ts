@@ -159,15 +159,18 @@ test('each key of the sample configuration is either applied or ignored', () => 
   expect(keys.filter((key) => applied.includes(key) === isIgnoredKey(key))).toEqual([])
 })
 
-test('no key that `influxd config` of 1.12.4 prints is taken for a misspelled one', () => {
-  const text = readFileSync(new URL('../fixtures/influxd-1.12.4.conf', import.meta.url), 'utf8')
-  const { warnings } = loadConfig({
-    flags: new Map(),
-    environment: { HYPERBYTE_HTTP_INSECURE: 'true' },
-    files: [{ path: 'influxdb.conf', text }],
-    profile: null,
-    machine: { memoryBytes: 2 ** 33, cpuCount: 2 },
-    readSecretFile: String,
-  })
-  expect(warnings.join()).not.toContain('spelling')
-})
+test.each(['1.12.4', '1.13.2'])(
+  'no key that `influxd config` of %s prints is taken for a misspelled one',
+  (version) => {
+    const text = readFileSync(new URL(`../fixtures/influxd-${version}.conf`, import.meta.url), 'utf8')
+    const { warnings } = loadConfig({
+      flags: new Map(),
+      environment: { HYPERBYTE_HTTP_INSECURE: 'true' },
+      files: [{ path: 'influxdb.conf', text }],
+      profile: null,
+      machine: { memoryBytes: 2 ** 33, cpuCount: 2 },
+      readSecretFile: String,
+    })
+    expect(warnings.join()).not.toContain('spelling')
+  },
+)

@@ -1,8 +1,13 @@
-import { describe, expect, test } from 'vitest'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { getCACertificates } from 'node:tls'
+import { describe, expect, onTestFinished, test } from 'vitest'
 import { loadConfig } from '../../src/config/load-config.js'
 import { readSubscriberCa } from '../../src/config/read-subscriber-ca.js'
 import { toEngineOptions } from '../../src/daemon/engine-options.js'
 import { openTestEngine } from '../engine/open-test-engine.js'
+import { makeCertificate } from '../support/make-certificate.js'
 
 function load(environment: Record<string, string>, text = '') {
   const machine = { memoryBytes: 2 ** 33, cpuCount: 2 }
@@ -118,4 +123,40 @@ test.each([
 ])('with a memory.limit of %s, queries share %i MiB', (limit, mebibytes) => {
   const { values } = load({ HYPERBYTE_MEMORY_LIMIT: limit })
   expect(toEngineOptions(values, console).queryMemoryBytesMax).toBe(mebibytes * 2 ** 20)
+})
+
+describe('client certificates', () => {
+  test.each(['RequireAndVerifyClientCert', 'requireanyclientcert', 'Misspelled'])(
+    '%s is refused with the reason',
+    (type) => {
+      expect(() => load({}, `[http]\nhttps-client-auth-type = "${type}"`)).toThrow('demands client certificates')
+      const { inputs } = load({}, `[[opentsdb]]\nenabled = true\ninsecure = true\nclient-auth-type = "${type}"`)
+      expect(inputs[0].faults).toEqual([expect.stringContaining('demands client certificates')])
+    },
+  )
+
+  test.each([
+    '[http]\nhttps-client-auth-type = "NoClientCert"\nhttps-client-ca = { paths = ["ca.pem"] }',
+    '[http]\nhttps-client-auth-type = "VerifyClientCertIfGiven"',
+    '[http]\nhttps-ignore-sanity-checks = true',
+  ])('%j asks for no protection', (text) => {
+    expect(load({}, text).warnings).toEqual([expect.stringContaining('are ignored')])
+  })
+
+  test('a subscription cannot present one', () => {
+    expect(() => load({}, '[subscriber]\ncertificate = "own.pem"')).toThrow('presents no client certificate')
+  })
+})
+
+test('subscriptions trust the CAs of ca-certs and of root-ca', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'hyperbyte-ca-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const [a, b] = ['a', 'b'].map((name) => ({ path: join(folder, name), ...makeCertificate({ name }) }))
+  for (const { path, cert } of [a, b]) writeFileSync(path, cert)
+  const trusted = (text: string) => readSubscriberCa(load({}, `[subscriber]\n${text}`).values)
+  expect(trusted(`root-ca = { paths = ["${a.path}"] }`)).toBe(a.cert)
+  expect(trusted(`ca-certs = "${a.path}"\nroot-ca = { paths = ["${b.path}"] }`)).toBe(`${a.cert}\n${b.cert}`)
+  expect(trusted(`root-ca = { paths = ["${a.path}"], include-system = true }`)).toBe(
+    [a.cert, ...getCACertificates()].join('\n'),
+  )
 })

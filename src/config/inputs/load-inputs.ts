@@ -10,7 +10,7 @@ import { isIgnoredKey } from '../ignored-keys.js'
 import type { LoadedConfig } from '../loaded-config.js'
 import { describeFault, isLoopback, isRawValue, printListenAddress } from '../option-parsers.js'
 import type { Machine, OptionRow } from '../option-table.js'
-import { isOn } from '../protective-settings.js'
+import { isOn, refusalOfClientAuth } from '../protective-settings.js'
 import { unknownName } from '../unknown-name.js'
 import type { Input } from './input.js'
 import { INPUT_KINDS, type InputKind, inputRows, inputVariable } from './input-options.js'
@@ -76,6 +76,8 @@ function loadInput(
   const faults = Object.keys(table)
     .filter((name) => !names.includes(name) && !isIgnoredKey(`${kind}.${name}`))
     .map((name) => unknownName(name, names))
+  const refusal = refusalOfClientAuth(table['client-auth-type'] ?? '')
+  if (refusal !== null) faults.push(`client-auth-type ${refusal}`)
   const values: Record<string, unknown> = {}
   const origins: Record<string, Origin> = {}
   let isInherited = false
