@@ -42,6 +42,7 @@ export function handleRequest(
   const method = req.method ?? ''
   context.settings.accessLog?.watch(exchange, routeUse(route), (text) => isStoredToken(context, text))
   if (refuseMisdirected(context.settings.cluster, exchange)) return
+  if (route === undefined && exchange.isVersion2 && redirectFinalSlash(exchange)) return
   const { isConsoleEnabled } = context.settings
   if (route === undefined && wantsFrontPage(exchange, isConsoleEnabled))
     return serveFrontPage(exchange, isConsoleEnabled).catch((error) => answerFailure(exchange, error))
@@ -57,6 +58,16 @@ export function isWriteRequest(req: IncomingMessage): boolean {
 function routeUse(route: Route | undefined): Use {
   if (route?.kind === 'write' || route?.kind === 'throttled-write') return 'write'
   return route?.kind === 'query' ? 'query' : 'other'
+}
+
+/** InfluxDB 2.x takes most of its paths with a final slash too. Returns whether it has answered. */
+function redirectFinalSlash(exchange: Exchange): boolean {
+  const path = exchange.path.slice(0, -1)
+  if (!exchange.path.endsWith('/') || findRoute(path) === undefined) return false
+  // A relative address keeps the prefix of a proxy.
+  const location = `../${path.split('/').at(-1)}${/\?.*/.exec(exchange.req.url!)?.[0] ?? ''}`
+  exchange.plain(308, '', 'Location', location)
+  return true
 }
 
 function refuseUnrouted({ clients }: ServerContext, exchange: Exchange, route: Route | undefined): void {

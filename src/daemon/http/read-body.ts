@@ -10,7 +10,7 @@ import { promisify } from 'node:util'
 import { gunzip, gunzipSync, constants as zlibConstants } from 'node:zlib'
 import { freeIfLarge, POOL_SHARES } from '../../engine/index.js'
 import type { BodyBudget } from '../limits/body-budget.js'
-import { CUT_BODY, hasStrayBytes, mayBeCut } from './connection/stray-bytes.js'
+import { CUT_BODY, hasStrayBytes, isGzipped, mayBeCut } from './connection/stray-bytes.js'
 
 /**
  * Reuses memory for bodies of known length. Otherwise many bodies of a megabyte make the garbage collector run for
@@ -93,7 +93,7 @@ export async function readBody(req: IncomingMessage, limits: BodyLimits): Promis
     limits.budget.give(outcome.heldBytes)
     return { kind: 'cut', text: CUT_BODY }
   }
-  if (req.headers['content-encoding'] !== 'gzip') return outcome
+  if (!isGzipped(req.headers)) return outcome
   const { budget, mayStayPacked } = limits
   const unpackedMax = Math.min(bytesMax, budget.bytesMax - outcome.heldBytes)
   if (mayStayPacked && claimedLength(outcome.body) > unpackedMax) return { ...outcome, isPacked: true }

@@ -279,7 +279,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ],
   ['/ping', PING],
   ['/status', STATUS],
-  ['/metrics', monitoring(serveMetrics)],
+  ['/metrics', { ...monitoring(serveMetrics), methods: ['GET', 'HEAD'] }],
   ['/stats', monitoring(serveStats)],
   ['/debug/vars', debugCounters(serveDebugVars)],
   ['/api/v1/continuous-queries', monitoring(serveContinuousQueries)],
@@ -315,7 +315,10 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   [EFFECT_PATH, { ...api('query', ['POST'], serveEffect), kind: 'statement' }],
   ['/api/v1/faults', control(['GET', 'POST', 'DELETE'], serveFaults)],
   ['/api/v1/compact', control(['POST'], serveCompact)],
-  ['/health', { methods: ['GET'], access: 'ping', action: 'ping', takesTag: true, kind: 'other', serve: serveHealth }],
+  [
+    '/health',
+    { methods: ['GET', 'HEAD'], access: 'ping', action: 'ping', takesTag: true, kind: 'other', serve: serveHealth },
+  ],
   ['/health/ready', READY],
   ['/ready', READY],
 ])

@@ -24,9 +24,14 @@ export function noteStrayBytes(req: IncomingMessage, { code = '', rawPacket, byt
 
 /** Whether the body may lack the end of its last line. Chunks and gzip mark their own end. */
 export function mayBeCut({ headers }: IncomingMessage, body: Uint8Array): boolean {
-  return body[body.length - 1] !== 0x0a && !headers['transfer-encoding'] && headers['content-encoding'] !== 'gzip'
+  return body[body.length - 1] !== 0x0a && !headers['transfer-encoding'] && !isGzipped(headers)
 }
 
 export function hasStrayBytes(req: IncomingMessage): boolean {
   return cutRequests.has(req)
+}
+
+/** RFC 9110 has `x-gzip` as another name of `gzip`. */
+export function isGzipped({ 'content-encoding': encoding }: IncomingMessage['headers']): boolean {
+  return encoding === 'gzip' || encoding === 'x-gzip'
 }

@@ -28,7 +28,14 @@ export interface RefusedTarget {
 }
 
 export function readBucket(exchange: Exchange, meta: MetaState): BucketParameter | RefusedTarget {
-  return findBucketNamed(exchange.param('bucket') || exchange.param('bucketID'), meta)
+  const [name, id] = [exchange.param('bucket'), exchange.param('bucketID')]
+  const bucket = findBucketNamed(name || id, meta)
+  if (!name || !id || bucket.kind === 'refused') return bucket
+  const other = findBucketNamed(id, meta)
+  // A delete from `db` is wider than one from its default policy, so these differ too.
+  const isSame =
+    other.kind === 'bucket' && other.database === bucket.database && other.retentionPolicy === bucket.retentionPolicy
+  return isSame ? bucket : refuse(400, 'bucket and bucketID do not name the same bucket; pass only one of them')
 }
 
 /** The name is an alias, `db`, `db/rp` or an ID. */

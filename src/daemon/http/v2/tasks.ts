@@ -33,26 +33,37 @@ const LIMIT_DEFAULT = 100
 const LIMIT_MAX = 500
 
 export const serveTasks = resourceRoute(TASKS_PATH, {
-  GET: withAdmin(listTasks),
-  POST: withAdmin(async (call, admin) => ({ status: 201, document: linkTask(await admin.create(call.body), call) })),
-  'GET /ID': withAdmin(async (call, admin) => ({ document: linkTask(admin.get(call.id), call) })),
-  'PATCH /ID': withAdmin(async (call, admin) => ({ document: linkTask(await admin.change(call.id, call.body), call) })),
-  'DELETE /ID': withAdmin(async ({ id }, admin) => void (await admin.remove(id))),
-  'GET /ID/logs': withAdmin(async (call, admin) => logsOf(await runsOf(call, admin))),
-  'GET /ID/runs': withAdmin(listRuns),
-  'POST /ID/runs': withAdmin(async (call, admin) => ({
+  GET: withAdmin('find tasks', listTasks),
+  POST: withAdmin('create task', async (call, admin) => ({
+    status: 201,
+    document: linkTask(await admin.create(call.body), call),
+  })),
+  'GET /ID': withAdmin('find task', async (call, admin) => ({ document: linkTask(admin.get(call.id), call) })),
+  'PATCH /ID': withAdmin('update task', async (call, admin) => ({
+    document: linkTask(await admin.change(call.id, call.body), call),
+  })),
+  'DELETE /ID': withAdmin('delete task', async ({ id }, admin) => void (await admin.remove(id))),
+  'GET /ID/logs': withAdmin('find task logs', async (call, admin) => logsOf(await runsOf(call, admin))),
+  'GET /ID/runs': withAdmin('find runs', listRuns),
+  'POST /ID/runs': withAdmin('force run', async (call, admin) => ({
     status: 201,
     document: await startRun(call, admin, stringIn(call, 'scheduledFor') || undefined),
   })),
-  'GET /ID/runs/ID': withAdmin(async (call, admin) => ({ document: linkRun(await requireRun(call, admin)) })),
-  'DELETE /ID/runs/ID': withAdmin(async ({ id, innerId }, admin) => void (await admin.cancel(id, innerId))),
-  'GET /ID/runs/ID/logs': withAdmin(async (call, admin) => logsOf([await requireRun(call, admin)])),
-  'POST /ID/runs/ID/retry': withAdmin(async (call, admin) => ({
+  'GET /ID/runs/ID': withAdmin('find run', async (call, admin) => ({
+    document: linkRun(await requireRun(call, admin)),
+  })),
+  'DELETE /ID/runs/ID': withAdmin(
+    'cancel run',
+    async ({ id, innerId }, admin) => void (await admin.cancel(id, innerId)),
+  ),
+  'GET /ID/runs/ID/logs': withAdmin('find task logs', async (call, admin) => logsOf([await requireRun(call, admin)])),
+  'POST /ID/runs/ID/retry': withAdmin('retry run', async (call, admin) => ({
     document: await startRun(call, admin, (await requireRun(call, admin)).scheduledFor),
   })),
 })
 
-function withAdmin(handle: (call: Call, admin: ServedTasks) => Promise<Reply>) {
+/** As in InfluxDB, the error for a missing task or run begins with the action. */
+function withAdmin(action: string, handle: (call: Call, admin: ServedTasks) => Promise<Reply>) {
   return async (call: Call): Promise<Reply> => {
     const { context, exchange, identity } = call
     const { engine, settings } = context
@@ -66,6 +77,7 @@ function withAdmin(handle: (call: Call, admin: ServedTasks) => Promise<Reply>) {
       logChangeByRoute(context, exchange, text),
     )
     return await handle(call, admin).catch((error) => {
+      if (/^(task|run) not found$/.test(error.message)) throw notFound(`failed to ${action}: ${error.message}`)
       throw error instanceof HyperbyteError && error.code === 'forbidden' ? denied(call, error.message) : error
     })
   }

@@ -162,7 +162,9 @@ test('a run is queued, runs, is retried, and has a log', async () => {
   const { id: retryID = '' } = await tasks.postTasksIDRunsIDRetry({ taskID, runID, body: {} })
   await tasks.deleteTasksIDRunsID({ taskID, runID: retryID })
   await runQueued()
-  await expect(tasks.deleteTasksIDRunsID({ taskID, runID })).rejects.toMatchObject(refusal(404, 'run not found'))
+  await expect(tasks.deleteTasksIDRunsID({ taskID, runID })).rejects.toMatchObject(
+    refusal(404, 'failed to cancel run: run not found'),
+  )
   const statusesOf = async (filter: object) =>
     (await tasks.getTasksIDRuns({ taskID, ...filter })).runs!.map(({ status }) => status)
   const filters = [{}, { limit: 1 }, { after: retryID }, { afterTime: '2023-01-02T00:00:00Z' }]

@@ -1,8 +1,9 @@
-/** The rules of version 2 for writes, deletes and their errors. test/conformance/version-2 compares them with InfluxDB 2.9.1. */
+/** The rules of version 2 for writes, deletes and their errors. test/conformance/version-2 compares them with InfluxDB 2.10.3. */
 
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { encode } from '@msgpack/msgpack'
 import { describe, expect, test } from 'vitest'
 import { SETUP } from '../../../conformance/influxd-2.js'
@@ -211,3 +212,40 @@ test.each([false, true])(
     }
   },
 )
+
+test('bucket and bucketID must agree', async () => {
+  const { admin } = await open()
+  const [a, b] = [(await admin.create('a')).json.id, (await admin.create('b')).json.id]
+  for (const bucket of ['a', 'b']) await admin.write(bucket, 'm v=1 1')
+  const remove = async (id: string) =>
+    (await admin.send('POST', `/api/v2/delete?bucket=a&bucketID=${id}`, ALL_TIME)).status
+  const values = () => Promise.all([admin.values('a'), admin.values('b')])
+  expect([await remove(b), await remove('f'.repeat(16)), await values()]).toEqual([400, 400, [[1], [1]]])
+  expect([await remove(a), await values()]).toEqual([204, [[], [1]]])
+})
+
+test('x-gzip, a final slash and HEAD work as in InfluxDB', async () => {
+  const { url, admin } = await open()
+  const headers = { authorization: `Token ${SETUP.token}`, 'content-encoding': 'x-gzip' }
+  for (const [i, route] of ['/write?db=db', '/api/v2/write?bucket=db'].entries())
+    await fetch(url + route, { method: 'POST', headers, body: gzipSync(`m v=${i} ${i}`) })
+  await admin.send('POST', '/api/v2/write/?bucket=db', 'm v=2 2')
+  expect(await admin.values('db')).toEqual([0, 1, 2])
+  for (const route of ['/health', '/health/', '/metrics'])
+    expect((await fetch(url + route, { method: 'HEAD', headers })).status, route).toBe(200)
+  expect((await admin.send('POST', '/api/v2/nothing/')).status).toBe(404)
+})
+
+test.each([
+  ['GET', '', 'find task'],
+  ['DELETE', '', 'delete task'],
+  ['GET', '/logs', 'find task logs'],
+  ['GET', '/runs', 'find runs'],
+  ['POST', '/runs', 'force run'],
+  ['GET', '/runs/00000000000000aa', 'find run'],
+  ['DELETE', '/runs/00000000000000aa', 'cancel run'],
+  ['POST', '/runs/00000000000000aa/retry', 'retry run'],
+])('the error of %s TASK%s for a missing task begins with the action', async (method, rest, action) => {
+  const { status, json } = await (await open()).admin.send(method, `/api/v2/tasks/00000000000000aa${rest}`)
+  expect([status, json]).toEqual([404, { code: 'not found', message: `failed to ${action}: task not found` }])
+})
