@@ -21,12 +21,17 @@ const RENAMED: ReadonlyMap<string, string> = new Map([
   ['-type', '--type'],
   ['-path', '--path'],
   ['-pps', '--pps'],
+  ['-root-ca', '--ca-file'],
+  ['-cert', '--cert'],
+  ['-key', '--key'],
 ])
 
 const RENAMED_SWITCHES: ReadonlyMap<string, string> = new Map([
   ['-pretty', '--pretty'],
   ['-unsafeSsl', '--insecure'],
   ['-ssl', '--ssl'],
+  ['-insecure-certificate', '--insecure-certificate'],
+  ['-ignore-cert-sanity-checks', '--insecure-certificate'],
   ['-import', '--import'],
   ['-compressed', '--compressed'],
   ['-version', '--version'],

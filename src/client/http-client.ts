@@ -42,6 +42,8 @@ export interface ClientOptions {
   /** Gets each warning once. Answers in JSON carry their own. */
   readonly warn?: (text: string) => void
   readonly trace?: RequestTrace
+  /** Added to each request, for a proxy. The names are in lower case. */
+  readonly headers?: Readonly<Record<string, string>>
   /** Of the flags for this server, for hints: `source-` makes `--source-ca-file`. Absent: none. */
   readonly flagPrefix?: string
   /** The hint when the server refuses user and password; absent: the usual hint of commands. */
@@ -579,6 +581,7 @@ export class HttpClient implements Target {
     return this.#request(host + pathOf(call), {
       method,
       headers: {
+        ...this.#options.headers,
         ...headers,
         ...authorization(credentials, this.#tokenScheme),
         ...(trace !== undefined && { 'x-request-id': trace.id }),

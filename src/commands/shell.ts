@@ -24,6 +24,8 @@ import { splitScript } from '../cli/shell/split-input.js'
 /** The host when `--path-prefix` is given without `--host`. */
 const LOCAL_HOST = '127.0.0.1'
 
+const WITHOUT_EFFECT = 'Accepted for scripts written for the influx shell; has no effect.'
+
 export default class Shell extends BaseCommand {
   // People and scripts written for the influx shell use this command. Programs use `query --json`.
   static override enableJsonFlag = false
@@ -66,7 +68,7 @@ EXIT CODES
     consistency: Flags.option({ options: CONSISTENCIES })({
       default: SHELL_DEFAULTS.consistency,
       hidden: true,
-      summary: 'Accepted for scripts written for the influx shell; has no effect.',
+      summary: WITHOUT_EFFECT,
     }),
     ...chartFlags('braille'),
     pretty: Flags.boolean({ default: false, summary: 'Indent the JSON.' }),
@@ -88,6 +90,10 @@ EXIT CODES
       hidden: true,
       summary: 'The language, for scripts written for the influx shell.',
     }),
+    // HyperbyteDB never asks for a client certificate. With another server that does, the error says so.
+    cert: Flags.string({ hidden: true, summary: WITHOUT_EFFECT }),
+    key: Flags.string({ hidden: true, summary: WITHOUT_EFFECT }),
+    'insecure-certificate': Flags.boolean({ hidden: true, summary: WITHOUT_EFFECT }),
     'as-influx': Flags.boolean({ hidden: true, summary: 'Behave as the program influx where the two differ.' }),
     version: Flags.boolean({ hidden: true, summary: 'Print the version and exit.' }),
   }

@@ -1,7 +1,10 @@
+import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:https'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { runClient } from '../conformance/harness/run-client.js'
 import { requireBuild, runBin } from '../support/built-bin.js'
 import { makeCertificate } from '../support/make-certificate.js'
@@ -77,6 +80,8 @@ test('clients of InfluxDB speak TLS with it', async () => {
   ]
   const own = await runBin(['shell', ...shell])
   expect(own.stdout).toContain('42')
+  const trusting = ['-root-ca', authorityFile, '-cert', 'own.pem', '-key', 'own.key', '-ignore-cert-sanity-checks']
+  expect(await runBin(['shell', ...shell.toSpliced(1, 1, ...trusting)])).toMatchObject({ exit: 0, stdout: own.stdout })
   if (has('influx')) expect(await runClient('influx', shell)).toMatchObject({ stdout: own.stdout })
   if (has('curl')) {
     const { stdout } = await runClient('curl', [
@@ -91,4 +96,13 @@ test('clients of InfluxDB speak TLS with it', async () => {
     const { stdout, stderr } = await runClient('/usr/bin/python3', ['-c', PYTHON, port, authorityFile])
     expect(stdout, stderr).toContain("'v': 42")
   }
+})
+
+test('a source that demands a client certificate gets the advice to copy its files', async () => {
+  const source = createServer({ ...makeCertificate(), requestCert: true }).listen(0, '127.0.0.1')
+  onTestFinished(() => void source.close())
+  await once(source, 'listening')
+  const url = `https://127.0.0.1:${(source.address() as AddressInfo).port}`
+  const { exit, stderr } = await runBin(['backfill', 'plan', '--source', url, '--source-insecure'])
+  expect([exit, stderr]).toEqual([4, expect.stringMatching(/cannot present.*InfluxDB's files/s)])
 })

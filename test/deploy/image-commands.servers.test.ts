@@ -52,7 +52,7 @@ test('backups in one folder restore online and offline, without a password, unde
   const { ask, write, url, stop } = await serve()
   expect(statSync(join(volume, 'hyperbyte/owner.sock')).mode & 0o777).toBe(0o600)
   expect((await fetch(`${url}/query?q=SHOW+DATABASES`)).status).toBe(401)
-  await succeed('influxd backup -portable -host localhost:8088 all')
+  await succeed('influxd backup -portable -gzip-compression-level speedy -host localhost:8088 all')
   await succeed("influx -username ada -password secret -database a -execute 'DELETE FROM m\nWHERE time = 1'")
   await succeed('influxd backup -database a -since 2020-01-01T00:00:00Z all')
   await write('a', 'm v=3 3\nm v=4 1000000000\nm v=5 2000000000\nm v=6 2000000001')

@@ -13,6 +13,7 @@ import {
   boltOf,
   catalogWith,
   HOME,
+  idOf,
   metaOf,
   SCRIPT,
   SHED,
@@ -222,4 +223,20 @@ test('an old backup of InfluxDB 2 restores its buckets without their expired poi
     stderr: expect.stringContaining('older than their bucket keeps'),
   })
   expect(await sums('shed', 'home')).toEqual(['', 404])
+})
+
+test("a bucket of InfluxDB 2 is restored although another organization had its name, or its neighbour's", async () => {
+  const { cwd, sums, succeed } = await openServer({ ...INIT, BUCKET: 'first' })
+  const [other, twin] = [idOf(3), idOf(13)]
+  const bolt = boltOf(
+    catalogWith({
+      organizationsv1: { [other]: { name: 'club' } },
+      bucketsv1: { [twin]: { name: 'home', orgID: other } },
+    }),
+  )
+  const backup = async (ids: string[]) => ({ ...(await backupOf(STAMP, ids, 'plain')), [`${STAMP}.bolt`]: bolt })
+  folderWith(await backup([HOME]), join(cwd, 'one'))
+  folderWith(await backup([HOME, SHED]), join(cwd, 'both'))
+  await succeed('influx restore one && influx restore both -b shed')
+  expect(await sums('home', 'shed')).toEqual(['1', '1'])
 })

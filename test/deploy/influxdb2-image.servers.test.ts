@@ -10,8 +10,10 @@ import { INIT, openStack } from './open-stack.js'
 test('the variables set up a new volume once', async () => {
   const image = openStack({ RETENTION: '1w', ...INIT })
   delete image.env['HYPERBYTE_HTTP_BIND_ADDRESS']
+  const ignored = '--health-auth-mode=disabled --startup-error-linger=30s --strict-transport-security-max-age 60'
   for (const sum of ['1', '2']) {
-    const server = await image.serve('run --reporting-disabled --http-bind-address 127.0.0.1:0')
+    const server = await image.serve(`run --reporting-disabled --http-bind-address 127.0.0.1:0 ${ignored}`)
+    expect(server.log()).toContain('health-auth-mode, startup-error-linger, strict-transport-security-max-age')
     expect(await image.succeed('influx ping')).toBe('OK\n')
     const client = clientFor(server.url, 'chosen-token')
     expect([

@@ -139,6 +139,7 @@ export function toClientOptions(
   if (flags.token !== undefined) {
     warn('a token on the command line can be read by others on this machine; use HYPERBYTE_TOKEN or --token-file')
   }
+  const caFile = flags['ca-file'] ?? environment['INFLUX_ROOT_CA']
   return {
     hosts: hosts.map((host) => toBaseUrl(host, flags.port ?? null, flags.ssl)),
     credentials: readCredentials(
@@ -147,7 +148,7 @@ export function toClientOptions(
       environment,
     ),
     timeoutMs: flags.timeout,
-    authorityPem: flags['ca-file'] === undefined ? null : readAuthority(flags['ca-file']),
+    authorityPem: caFile ? readAuthority(caFile) : null,
     isCertificateChecked: !flags.insecure,
     unixSocket: flags['unix-socket'] ?? null,
     readConsistency: flags['read-consistency'],

@@ -15,7 +15,15 @@ import { findServer, SHARED_FLAGS, toScope, withPace } from './backup-call.js'
 import { parseGoFlags, usageError } from './parse-go-flags.js'
 import { findVolume } from './volume.js'
 
-const FLAGS = { ...SHARED_FLAGS, start: 'text', end: 'text', since: 'text', 'skip-errors': 'switch' } as const
+/** Our backups choose their own compression, so the last flag changes nothing. */
+const FLAGS = {
+  ...SHARED_FLAGS,
+  start: 'text',
+  end: 'text',
+  since: 'text',
+  'skip-errors': 'switch',
+  'gzip-compression-level': 'text',
+} as const
 
 export async function runBackup(words: readonly string[]): Promise<void> {
   const { flags, args } = parseGoFlags(words, FLAGS)

@@ -8,7 +8,7 @@ import { findVolume } from './volume.js'
 
 const CONFIG_VOLUME = '/etc/influxdb2'
 const FLAG =
-  /^--(store|(?:assets|bolt|e2e|engine|feature|flux|hardening|http|influxql|instance|metrics|nats|pprof|query|reporting|secret|session|sqlite|storage|strong|tls|tracing|ui|use|vault)-[\w-]+)(?:=(.*))?$/s
+  /^--(store|(?:assets|bolt|e2e|engine|feature|flux|hardening|health|http|influxql|instance|metrics|nats|overwrite|pid|pprof|query|reporting|secret|session|sqlite|startup|storage|strict|strong|template|tls|tracing|ui|use|vault)-[\w-]+)(?:=(.*))?$/s
 
 /** Turns the flags of influxd 2.x into its variables. Returns the other words. */
 export function applyInfluxdFlags(args: readonly string[]): string[] {

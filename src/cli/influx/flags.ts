@@ -41,6 +41,8 @@ export const SERVER = {
   'skip-verify': toggle(undefined, 'INFLUX_SKIP_VERIFY'),
   'active-config': text('c', 'INFLUX_ACTIVE_CONFIG'),
   'http-debug': toggle(),
+  'extra-http-header': { ...list(), variable: 'INFLUX_EXTRA_HTTP_HEADER' },
+  'trace-debug-id': text(undefined, 'INFLUX_TRACE_DEBUG_ID'),
   ...CONFIGS,
 }
 
@@ -86,7 +88,8 @@ export function parseFlags<F extends Flags>(
   }
   const values = Object.entries(flags).map(([name, flag]) => {
     const inherited = flag.variable && environment[flag.variable]
-    return [name, toValue(name, flag, given.get(name) ?? (inherited ? [inherited] : []))]
+    const items = !inherited ? [] : flag.kind === 'list' ? inherited.split(',') : [inherited]
+    return [name, toValue(name, flag, given.get(name) ?? items)]
   })
   return { values: Object.fromEntries(values), args }
 }

@@ -57,7 +57,8 @@ export class Server {
     const hintOfDenied = (message: string) =>
       message.includes('create admin user') ? 'run influx setup first' : ofLogin
     const trace = this.#flags['http-debug'] ? { ...talk.requestTrace(), onExchange: printExchange } : undefined
-    return { ...options, hintOfDenied, trace }
+    const headers = Object.fromEntries(this.#flags['extra-http-header'].map(parseHeader))
+    return { ...options, hintOfDenied, trace, headers }
   }
 
   /** `changes` count only at the first call. */
@@ -91,6 +92,7 @@ export class Server {
 
   /** Runs a command of `hyperbyte` against this server. The secret goes through the environment, so no log or hint has it. */
   async runHyperbyte(id: string, args: readonly string[]): Promise<unknown> {
+    if (this.#flags['extra-http-header'].length > 0) throw failure('this command cannot send --extra-http-header')
     const { hosts, credentials, isCertificateChecked } = await this.options()
     for (const name of ['TOKEN', 'TOKEN_FILE', 'USERNAME', 'PASSWORD', 'PASSWORD_FILE', 'PROFILE'])
       delete process.env[`HYPERBYTE_${name}`]
@@ -118,6 +120,13 @@ export class Server {
       throw failure('the response is not JSON; check the host')
     }
   }
+}
+
+/** The error does not quote the header, which may have a secret. */
+function parseHeader(header: string): [name: string, value: string] {
+  const [, name, value] = /^\s*([\w-]+):(.*)$/.exec(header) ?? []
+  if (name === undefined) throw failure('--extra-http-header must be NAME:VALUE')
+  return [name.toLowerCase(), value.trim()]
 }
 
 /** Unlike the original, it prints no header and no body, because they have tokens and passwords. */

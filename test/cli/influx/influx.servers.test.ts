@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { outcomeOf, runBin, spawnBin } from '../../support/built-bin.js'
 import { runHere } from '../../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
@@ -531,3 +531,20 @@ test('a server of version 1 lists each bucket once, and a delete spares the othe
     await stopServed(old)
   }
 })
+
+test('--extra-http-header reaches a proxy with each request', async () => {
+  const seen: unknown[] = []
+  const proxy = createServer(({ headers }, res) => {
+    seen.push([headers['x-team'], headers['x-site']])
+    res.end('{"buckets":[]}')
+  }).listen(0, '127.0.0.1')
+  onTestFinished(() => void proxy.close())
+  await once(proxy, 'listening')
+  const list = `bucket list -t other --host http://127.0.0.1:${(proxy.address() as AddressInfo).port}`
+  await text(`${list} --extra-http-header X-Team:blue --extra-http-header 'X-Site: a:b'`)
+  await text(list, { variables: { INFLUX_EXTRA_HTTP_HEADER: 'X-Team:blue,X-Site:a:b' } })
+  expect(new Set(seen.map(String))).toEqual(new Set(['blue,a:b']))
+  await fails(`${list} --extra-http-header hush`, 'must be NAME:VALUE')
+})
+
+test('restore names the substitutes of --on-conflict', () => fails('restore . --on-conflict skip', '--new-bucket'))

@@ -3,6 +3,8 @@
 import { join } from 'node:path'
 import type { BucketAlias } from '../../../engine/index.js'
 import { findInfluxFiles } from '../../../operations/influx-files/find-influx-files.js'
+import { boltOf } from '../../../operations/influx-files/version2/list-backups.js'
+import { readCatalog } from '../../../operations/influx-files/version2/read-catalog.js'
 import { asOfVersion2 } from '../../../operations/metadata/carry-tasks.js'
 import { readMetadata } from '../../../operations/restore/log-pieces.js'
 import { convertBackups, linkBackups } from '../../image/convert-backups.js'
@@ -13,11 +15,14 @@ import type { BucketJob, SavedServer } from './saved-server.js'
 /** `stamp` is that of the newest backup. */
 export async function convertVersion2(job: BucketJob, stamp: string): Promise<SavedServer> {
   const { scratch, wanted, pace } = job
-  const org = wanted.org || undefined
+  const isWanted = ({ name, id }: BucketAlias) => (wanted.name || name) === name && (wanted.id || id) === id
+  // If one organization has the wanted buckets, the names in the others do not matter.
+  const { buckets } = readCatalog(boltOf({ stem: join(job.folder, stamp) }))
+  const orgIds = new Set(buckets.filter(isWanted).map(({ orgID }) => orgID))
+  const org = wanted.org || ((wanted.name || wanted.id) && orgIds.size === 1 ? [...orgIds][0] : undefined)
   const path = await linkBackups(job)
   const files = await findInfluxFiles({ path, ...(org && { org }), version2Target: { buckets: [], isSwitch: true } })
   const { organization = '', tasks, telegrafs = [] } = files.version2!
-  const isWanted = ({ name, id }: BucketAlias) => (wanted.name || name) === name && (wanted.id || id) === id
   const chosen = files.databases.filter(({ policies }) => policies.some(({ alias }) => alias && isWanted(alias)))
   // In a directory of version 2, the buckets get the same places as in that listing.
   await withDirectory(

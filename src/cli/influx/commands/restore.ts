@@ -11,7 +11,7 @@ import { checkRoom, refuseExisting, restoreBuckets } from '../backup/restore-buc
 import { chooseClient, openSpareToken } from '../backup/spare-token.js'
 import { type Commands, command } from '../command.js'
 import { failAs, failure } from '../failure.js'
-import { ORG, SERVER, text, toggle, type Values } from '../flags.js'
+import { ORG, refused, SERVER, text, toggle, type Values } from '../flags.js'
 import type { Server } from '../server.js'
 import { checkId, quote } from '../values.js'
 
@@ -22,6 +22,7 @@ const FLAGS = {
   bucket: text('b'),
   'bucket-id': text(),
   'new-bucket': text(),
+  'on-conflict': refused('an existing bucket stops the restore; delete it first, or use --new-bucket or --full'),
   // The server has one organization, which any name means. So this changes nothing, like the next one: no token's value is needed.
   'new-org': text(),
   'operator-token': text(),

@@ -97,7 +97,7 @@ function runsIn(folder: string): Run[] {
     .map((stamp) => ({ stamp, stem: join(folder, stamp) }))
 }
 
-function boltOf({ stem }: Run): string {
+export function boltOf({ stem }: Pick<Run, 'stem'>): string {
   return statOf(`${stem}.bolt`) === null ? `${stem}.bolt.gz` : `${stem}.bolt`
 }
 

@@ -66,7 +66,10 @@ export async function translateListing(
   const orgIds = chooseOrganizations(catalog, place.org)
   const chosen = chooseBuckets(catalog, orgIds, left)
   const target = place.version2Target
-  const buckets = target ? placeApart(chosen, catalog, target) : placeBuckets(chosen, catalog, left)
+  // A backup of one bucket has the catalog of all organizations. The names of those that it lacks cannot clash.
+  const savedOrgIds = new Set(chosen.filter(({ id }) => !unsavedIds.has(id)).map(({ orgID }) => orgID))
+  const saved = chosen.filter(({ orgID }) => savedOrgIds.has(orgID))
+  const buckets = target ? placeApart(saved, catalog, target) : placeBuckets(saved, catalog, left)
   const copied = new Map(buckets.filter(({ id }) => !unsavedIds.has(id)).map((bucket) => [bucket.id, bucket]))
   const skippedIds = new Set(catalog.buckets.map(({ id }) => id).filter((id) => !copied.has(id)))
   const stored = account({
@@ -81,11 +84,11 @@ export async function translateListing(
     left,
     target !== undefined,
   )
-  for (const { id, name } of buckets) if (unsavedIds.has(id)) left.note('buckets are not in the backup', name)
+  for (const { id, name } of chosen) if (unsavedIds.has(id)) left.note('buckets are not in the backup', name)
   reportUnsupported(catalog, place, left)
   const telegrafs = target?.isSwitch && translateTelegrafs(catalog, left)
   const filled = organizationsWithPoints(catalog)
-  const mainId = orgIds.find((id) => filled.includes(id)) ?? orgIds[0]
+  const mainId = orgIds.find((id) => savedOrgIds.has(id) && filled.includes(id)) ?? orgIds[0]
   return {
     kind: stored.kind,
     databases: toDatabases([...copied.values()], stored.databases),
