@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 
 const INFLUXD = process.env.HYPERBYTE_INFLUXD1
-if (!INFLUXD) throw new Error('set HYPERBYTE_INFLUXD1 to the influxd of InfluxDB 1.12.4')
+if (!INFLUXD) throw new Error('set HYPERBYTE_INFLUXD1 to the influxd of InfluxDB 1.13.2')
 const FOLDER = 'test/golden/influxql'
 const PARSE_ERROR = 'error parsing query: '
 

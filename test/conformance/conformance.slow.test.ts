@@ -2,7 +2,7 @@
  * Every case of test/conformance/cases against our server. HYPERBYTE_CONFORMANCE chooses the other side:
  *
  *     (unset)   the recorded answers of influxd
- *     live      the InfluxDB 1.12.4 in HYPERBYTE_INFLUXD1, which must also still say what is recorded
+ *     live      the InfluxDB 1.13.2 in HYPERBYTE_INFLUXD1, which must also still say what is recorded
  *     record    no server of ours: influxd's answers are written to test/conformance/recorded
  *
  * HYPERBYTE_CASES=aggregates,where limits the run to some files; HYPERBYTE_CONFORMANCE_REPORT=FILE also writes every
@@ -37,7 +37,7 @@ const isOursRun = MODE !== 'record'
 const isInfluxdRun = MODE !== 'recorded'
 
 if (isInfluxdRun && INFLUXD_1 === '')
-  throw new Error(`HYPERBYTE_CONFORMANCE=${MODE} needs InfluxDB 1.12.4 in HYPERBYTE_INFLUXD1`)
+  throw new Error(`HYPERBYTE_CONFORMANCE=${MODE} needs InfluxDB 1.13.2 in HYPERBYTE_INFLUXD1`)
 
 const themes = readdirSync(path.join(FOLDER, 'cases'))
   .map((file) => path.basename(file, '.txt'))

@@ -1,5 +1,5 @@
 /**
- * Random questions over random data to the InfluxDB 1.12.4 in HYPERBYTE_INFLUXD1 and to us. Of each seed come several data sets and the questions
+ * Random questions over random data to the InfluxDB 1.13.2 in HYPERBYTE_INFLUXD1 and to us. Of each seed come several data sets and the questions
  * about them; some data lie in files, some compacted, some in memory. A difference is made small before it is reported,
  * with the data that shows it.
  *
@@ -45,7 +45,7 @@ interface Asked {
   readonly database: string
 }
 
-needs('InfluxDB 1.12').describe('generated questions', () => {
+needs('InfluxDB 1.13').describe('generated questions', () => {
   const tally = new Tally()
   let servers: Servers
 

@@ -1,4 +1,4 @@
-/** The reference of version 2 and of Flux: the real InfluxDB 2.9.1 that HYPERBYTE_INFLUXD2 names, with a folder and a port of its own. */
+/** The reference of version 2 and of Flux: the real InfluxDB 2.10.3 that HYPERBYTE_INFLUXD2 names, with a folder and a port of its own. */
 
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -7,7 +7,7 @@ import { type ServerProcess, startServer } from './harness/server-process.js'
 
 /** Empty if there is none. */
 export const INFLUXD_2 = process.env['HYPERBYTE_INFLUXD2'] ?? ''
-/** The `influx` 2.8.0 that belongs to it; empty if there is none. */
+/** The `influx` 2.9.1 that belongs to it; empty if there is none. */
 export const INFLUX_CLI = process.env['HYPERBYTE_INFLUX_CLI'] ?? ''
 
 export const SETUP = {

@@ -1,5 +1,5 @@
 /**
- * A real influxd of version 1, with a folder and ports of its own. The reference for our answers is the InfluxDB 1.12.4 that
+ * A real influxd of version 1, with a folder and ports of its own. The reference for our answers is the InfluxDB 1.13.2 that
  * HYPERBYTE_INFLUXD1 names. The installed influxd, which is Debian's 1.6.7, is a source of migrations.
  */
 

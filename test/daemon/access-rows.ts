@@ -109,11 +109,13 @@ const HTTP = `
   204 204 204 204 204 204  GET /status
   204 204 204 204 204 204  HEAD /status
   200 200 200 200 200 200  GET /health
+  200 200 200 200 200 200  HEAD /health
   200 200 200 200 200 200  GET /health/ready
   200 200 200 200 200 200  HEAD /health/ready
   200 200 200 200 200 200  GET /ready
   200 200 200 200 200 200  HEAD /ready
   401 401 401 200 200 200  GET /metrics
+  401 401 401 200 200 200  HEAD /metrics
   401 401 401 200 200 200  GET /stats
   401 401 401 200 200 200  GET /debug/vars
   401 401 401 200 200 200  GET /debug/requests?seconds=0

@@ -39,7 +39,7 @@ const CHECKS = {
   haproxy: exists('/usr/sbin/haproxy'),
   influx: runs('influx', '-version'),
   influxd: () => isInfluxdInstalled,
-  'InfluxDB 1.12': () => INFLUXD_1 !== '',
+  'InfluxDB 1.13': () => INFLUXD_1 !== '',
   'InfluxDB 2': () => INFLUXD_2 !== '',
   'influx CLI 2': () => INFLUX_CLI !== '',
   javac: runs('which', 'javac'),

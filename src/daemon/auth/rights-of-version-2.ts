@@ -1,5 +1,5 @@
 /**
- * On version 2, the tokens and the logins for 1.x that come from the API of 2.x have the rights that InfluxDB 2.9.1 gives them on its routes
+ * On version 2, the tokens and the logins for 1.x that come from the API of 2.x have the rights that InfluxDB 2.10.3 gives them on its routes
  * and statements. This file has all those rules, and `may` says which buckets a client reads and writes. Our own users and tokens do not
  * follow them.
  */
@@ -21,7 +21,7 @@ const BUCKET_OPERATIONS = {
   'delete-points': ['write'],
   unmap: ['write'],
   map: ['read', 'write'],
-  rename: ['read', 'write'],
+  change: ['read', 'write'],
   to: ['read', 'write'],
 } as const satisfies Record<string, readonly DatabaseAction[]>
 

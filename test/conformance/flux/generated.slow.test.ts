@@ -1,4 +1,4 @@
-/** Generated Flux pipelines beside a live InfluxDB 2.9.1. With HYPERBYTE_CONFORMANCE=record, it writes the recording that CI compares with. */
+/** Generated Flux pipelines beside a live InfluxDB 2.10.3. With HYPERBYTE_CONFORMANCE=record, it writes the recording that CI compares with. */
 
 import { writeFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'

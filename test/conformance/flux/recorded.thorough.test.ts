@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { askScript, compareAnswers } from './compare-tables.js'
 import { openOurServer, RECORDING, type Recording } from './recording.js'
 
-test('generated pipelines give the recorded tables of InfluxDB 2.9.1', async () => {
+test('generated pipelines give the recorded tables of InfluxDB 2.10.3', async () => {
   const { points, answers }: Recording = JSON.parse(gunzipSync(readFileSync(RECORDING)).toString())
   const url = await openOurServer(points)
   expect(answers.length).toBeGreaterThan(500)

@@ -1,4 +1,4 @@
-/** What InfluxDB 2.9.1 has answered to generated pipelines, and our server with the same points. */
+/** What InfluxDB 2.10.3 has answered to generated pipelines, and our server with the same points. */
 
 import { onTestFinished } from 'vitest'
 import { openServerFor } from '../../daemon/http/open-test-server.js'

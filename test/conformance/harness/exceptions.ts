@@ -1,6 +1,6 @@
 /**
  * Exceptions that reach so many answers that marks would not do. Each keeps what works on InfluxDB 1.8, and is a line of
- * docs/reference/compatibility.md. The functions turn an answer of InfluxDB 1.12 into ours.
+ * docs/reference/compatibility.md. The functions turn an answer of InfluxDB 1.13 into ours.
  */
 
 import type { Answer } from './answer.js'

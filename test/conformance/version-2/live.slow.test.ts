@@ -1,4 +1,4 @@
-/** Version 2 beside a live InfluxDB 2.9.1. With HYPERBYTE_CONFORMANCE=record, it writes the recordings that CI compares with. */
+/** Version 2 beside a live InfluxDB 2.10.3. With HYPERBYTE_CONFORMANCE=record, it writes the recordings that CI compares with. */
 
 import { writeFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'

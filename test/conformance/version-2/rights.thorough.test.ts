@@ -9,7 +9,7 @@ function allowedClients(rights: Rights): Record<string, string> {
   )
 }
 
-test('tokens and logins for 1.x may do exactly what InfluxDB 2.9.1 allows them', async () => {
+test('tokens and logins for 1.x may do exactly what InfluxDB 2.10.3 allows them', async () => {
   const { url } = await openOurServer()
   const [ours, real] = [await tryRights(url), readRecordedRights()]
   expect(allowedClients(ours)).toEqual(allowedClients(real))

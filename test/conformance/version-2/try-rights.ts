@@ -156,7 +156,7 @@ export function printRights(rights: Rights): string {
   const line = (first: string, cells: string[]) =>
     `${first.padEnd(32)}${cells.map((cell, i) => cell.padStart(names[i].length + 2)).join('')}\n`
   const rows = Object.entries(rights).map(([operation, outcomes]) => line(operation, Object.values(outcomes)))
-  return line('InfluxDB 2.9.1', names) + rows.join('')
+  return line('InfluxDB 2.10.3', names) + rows.join('')
 }
 
 export function readRecordedRights(): Rights {

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { RECORDED_WALKS, runWalk } from './run-walk.js'
 import { openOurServer, operatorOf } from './servers.js'
 
-test('random walks allow the operations, and store the points, that InfluxDB 2.9.1 has recorded', async () => {
+test('random walks allow the operations, and store the points, that InfluxDB 2.10.3 has recorded', async () => {
   const walks = Object.entries(JSON.parse(gunzipSync(readFileSync(RECORDED_WALKS)).toString()))
   const { url, db } = await openOurServer()
   const operator = await operatorOf(url)

@@ -188,7 +188,7 @@ test.each(Object.keys(CASES))('%s stores the points that influxd stores', async 
   expect(`${pointCount} points, SHA-256 ${createHash('sha256').update(points).digest('hex')}`).toMatchSnapshot()
 })
 
-needs('InfluxDB 1.12').test.each<PromMatcher[]>([
+needs('InfluxDB 1.13').test.each<PromMatcher[]>([
   [['__name__', '=', 'up']],
   [
     ['__name__', '=', 'job:rate5m'],

@@ -115,7 +115,7 @@ async function send(peer: Peer, protocol: Protocol, { packets, ending }: SocketE
   return responses.join('')
 }
 
-needs('InfluxDB 1.12').test.each<[Protocol, number]>([
+needs('InfluxDB 1.13').test.each<[Protocol, number]>([
   ['http', repetitions({ short: 100, long: 1250 })],
   ['put', repetitions({ short: 25, long: 250 })],
   ['telnet', repetitions({ short: 25, long: 250 })],

@@ -1,5 +1,5 @@
 /**
- * Bodies and what a real influxd 1.6.7 made of them (scripts/record/line-protocol.mjs): the error text to the letter,
+ * Bodies and what a real influxd 1.13.2 made of them (scripts/record/line-protocol.mjs): the error text to the letter,
  * and every stored point with its type.
  */
 
@@ -39,12 +39,16 @@ interface Case {
  * - Keys that are not UTF-8 are refused, as influxd does when `validate-keys` is on: Parquet cannot hold them.
  * - A string that is not UTF-8 is refused too.
  * - A field without a name is refused; influxd takes it behind a tab.
+ * - As in 1.8, a point that is stored without its field `time` is no error.
  * - With a needless escape or a second `=` in the key influxd takes the point, and no query ever finds it.
  */
 function isDifferentOnPurpose(one: Case, body: Buffer): boolean {
   const isLost = one.error === null && one.series === undefined && /\\[="\\]|==/.test(body.toString())
-  return body.includes(0xff) || body.includes('m \t=') || isLost
+  return body.includes(0xff) || body.includes('m \t=') || isLost || Boolean(one.error?.includes('stripped'))
 }
+
+/** The write path adds these words, and the conformance cases compare them. */
+const PLACE = / for database: \w+( for retention policy: \w+)?$/
 
 const POLICY = {
   name: 'autogen',
@@ -108,7 +112,7 @@ for (const name of ['handwritten', 'mutated']) {
       const body = one.base64 === undefined ? Buffer.from(one.body ?? '') : Buffer.from(one.base64, 'base64')
       if (isDifferentOnPurpose(one, body)) continue
       const { message, points } = write(body, one.precision ?? 'ns')
-      expect.soft(message, JSON.stringify(one.body)).toBe(one.error)
+      expect.soft(message, JSON.stringify(one.body)).toBe(one.error?.replace(PLACE, '') ?? null)
       expect.soft(points, JSON.stringify(one.body)).toEqual(recordedPoints(one))
     }
   })

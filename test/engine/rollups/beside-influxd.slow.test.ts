@@ -13,7 +13,7 @@ import { MINUTE_NS, RollupUnderTest, SEAM, SEAM_NS } from './open-rollup.js'
 const QUERY_COUNT = repetitions({ short: 300, long: 10_000 })
 const SEAM_MINUTE = Number(SEAM_NS / MINUTE_NS)
 
-needs('InfluxDB 1.12').test(
+needs('InfluxDB 1.13').test(
   'an answer across the seam equals that from raw points to nine digits, or is an error by the table',
   async () => {
     const random = new Random(SEED)

@@ -17,7 +17,7 @@ const LINES = [
 
 const SOURCES = [
   ['influxd', (env: Record<string, string>) => startInfluxd('inmem', '', env)],
-  ['InfluxDB 1.12', (env: Record<string, string>) => startReference('', env)],
+  ['InfluxDB 1.13', (env: Record<string, string>) => startReference('', env)],
 ] as const
 
 for (const [need, startWith] of SOURCES) {

@@ -28,6 +28,8 @@ import { hasAnyRight, requireBucket } from './visible-buckets.js'
 export async function changeBucket(given: Call): Promise<Reply> {
   const bucket = requireBucket(given, given.id, hasAnyRight)
   const meta = metaOf(given)
+  if (mayOnBucket(given.identity, 'change', placeOf(bucket), meta) === false)
+    throw denied(given, 'changing a bucket needs a token that reads and writes it')
   const { name, description, everySeconds, shardSeconds } = parseBucketRequest(given)
   const isRename = name !== '' && name !== bucket.name
   const isEmpty =
@@ -103,7 +105,7 @@ async function rename(call: Call, bucket: NamedBucket, name: string): Promise<vo
     throw new HyperbyteError('invalid', 'a bucket cannot be renamed if its ID is DATABASE/POLICY')
   if (
     !(
-      mayOnBucket(identity, 'rename', placeOf(bucket), meta) ??
+      mayOnBucket(identity, 'change', placeOf(bucket), meta) ??
       may(identity, isVersion2(meta) ? 'manage-buckets' : 'admin')
     )
   )

@@ -7,6 +7,7 @@
 import { pushAll } from '../../domain/collections/push-all.js'
 import { HyperbyteError } from '../../domain/errors.js'
 import type { Statement } from '../../influxql/ast.js'
+import { quoteIdent } from '../../influxql/print-expr.js'
 import { hasTimeComparison } from '../../influxql/split-time.js'
 import { listDatabaseNames } from '../../metadata/buckets/mappings.js'
 import type { SeriesFrame } from '../result.js'
@@ -65,7 +66,13 @@ async function measurementsOf(
   const condition = withSources(statement.with === null ? [] : [statement.with], statement.condition)
   const chosen = new Map<string, readonly string[]>()
   const namesIn = async (stored: string, policy: string): Promise<readonly string[]> => {
-    const names = chosen.get(stored) ?? (await pace.run(chooseMeasurements(catalog.seriesIndex(stored), condition)))
+    const label = (cause: unknown): never => {
+      if (!(cause instanceof HyperbyteError) || cause.code !== 'invalid') throw cause
+      const source = [stored, policy].filter(Boolean).map(quoteIdent)
+      throw new HyperbyteError('invalid', `${source.join('.')}: ${cause.message}`, { cause })
+    }
+    const names =
+      chosen.get(stored) ?? (await pace.run(chooseMeasurements(catalog.seriesIndex(stored), condition)).catch(label))
     chosen.set(stored, names)
     if (policy === '') return names
     const there = new Set(catalog.measurementsOf(stored, policy))

@@ -1,5 +1,5 @@
 /**
- * Our `influx` on our server, beside the recorded answers of the CLI 2.8.0 on InfluxDB 2.9.1. With HYPERBYTE_CONFORMANCE=record, the
+ * Our `influx` on our server, beside the recorded answers of the CLI 2.9.1 on InfluxDB 2.10.3. With HYPERBYTE_CONFORMANCE=record, the
  * first test writes the recording. `differences.txt` has what differs on purpose; docs/reference/influx-command.md explains each.
  */
 
@@ -62,6 +62,7 @@ needs('influx CLI 2').test(
     expect(found.filter((each, at) => each !== expected[at])).toEqual([
       'user create -n tim -p short: exit 0',
       'user password -n eve -p short: exit 0',
+      'auth create --write-bucket 00000000000000aa --json: exit 0',
       'v1 dbrp create --bucket-id $POND --db old --rp year: exit 0',
       'v1 auth create --username other --password short --read-bucket $POND: exit 0',
       'v1 auth create --username bob --password hush-hush --read-bucket $POND: exit 1',

@@ -1,5 +1,5 @@
 /**
- * Seeded histories on a real InfluxDB 2.9.1 and 1.12.4, with odd names, deletes and kills. Each is copied while the server runs, switched
+ * Seeded histories on a real InfluxDB 2.10.3 and 1.13.2, with odd names, deletes and kills. Each is copied while the server runs, switched
  * from its files, and taken back. Clients must see the same points, logins and rights each time.
  */
 
@@ -37,7 +37,7 @@ async function live(history: Version1History | Version2History, peer: Peer, rand
 }
 
 needs('InfluxDB 2').test.each(SEEDS)(
-  'history %i of InfluxDB 2.9.1 is copied, switched and taken back',
+  'history %i of InfluxDB 2.10.3 is copied, switched and taken back',
   async (seed) => {
     const random = Random.scattered(seed)
     const peer = await openPeer((folder) => ({
@@ -96,8 +96,8 @@ needs('InfluxDB 2').test.each(SEEDS)(
   },
 )
 
-needs('InfluxDB 1.12').test.each(SEEDS)(
-  'history %i of InfluxDB 1.12.4 is copied, switched and taken back',
+needs('InfluxDB 1.13').test.each(SEEDS)(
+  'history %i of InfluxDB 1.13.2 is copied, switched and taken back',
   async (seed) => {
     const random = Random.scattered(seed)
     const peer = await openPeer((folder) => {

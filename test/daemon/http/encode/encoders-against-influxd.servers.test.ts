@@ -67,7 +67,7 @@ const PLAIN: AnswerShape = { epoch: '', isPretty: false, isChunked: false, chunk
 
 let influxd: ServerProcess
 
-needs('InfluxDB 1.12').describe('encoders', () => {
+needs('InfluxDB 1.13').describe('encoders', () => {
   beforeAll(async () => {
     influxd = await startReference()
     await createDatabase(influxd, 'd')
