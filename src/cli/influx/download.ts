@@ -6,8 +6,8 @@ import { failure } from './failure.js'
 
 export async function download<T>(url: string, read: (response: Response) => Promise<T>): Promise<T> {
   try {
-    const { Agent, fetch } = await import('undici')
-    const response = (await fetch(url, { dispatcher: new Agent(HTTP_1_ONLY) })) as Response
+    const { Agent } = await import('undici')
+    const response = await fetch(url, { dispatcher: new Agent(HTTP_1_ONLY) } as RequestInit)
     if (!response.ok) throw new Error(`the status is ${response.status}`)
     return await read(response)
   } catch (error) {
