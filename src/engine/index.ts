@@ -48,7 +48,7 @@ export {
 export { nameReplacedCopy, REPLACED_DAYS, removeExpiredCopies } from './domain/disk/replaced-copies.js'
 export { SWITCH_RECORD, SWITCH_STAGE } from './domain/disk/switch-names.js'
 export { flushDriveCache, syncPath } from './domain/disk/sync-path.js'
-export { assert, asUnconfirmed, type ErrorCode, HyperbyteError } from './domain/errors.js'
+export { assert, type ErrorCode, HyperbyteError } from './domain/errors.js'
 export type { FieldType } from './domain/field-type.js'
 export { INT64_MAX } from './domain/integer-limits.js'
 export type { Layout } from './domain/layout.js'

@@ -1,11 +1,12 @@
 /**
  * Stores gzipped line protocol that is too large to be held unpacked. It is unpacked twice as a stream: first to check the checksum and
  * the limits, so that a refused body stores nothing, and then to write it in pieces of whole lines.
+ *
+ * 503 says that no point is stored, and 504 that all are, on too few nodes. A write that ends between two pieces gets neither.
  */
 
 import { createGunzip } from 'node:zlib'
 import {
-  asUnconfirmed,
   HyperbyteError,
   joinOutcomes,
   lengthOfWholeLines,
@@ -21,12 +22,20 @@ const PIECE_BYTES = 4 * 2 ** 20
 /** Each chunk is one short job of the thread pool. */
 const CHUNK_BYTES = 2 ** 19
 
+/** The first pieces are stored, and the others are not. */
+export class StoredInPart extends HyperbyteError {
+  constructor(cause: HyperbyteError) {
+    super(cause.code, `only a part of the points is stored, so send them all again: ${cause.message}`, { cause })
+  }
+}
+
 export async function writeInPieces(context: ServerContext, request: WriteRequest): Promise<WriteOutcome> {
   const { engine, bodyBudget, metrics } = context
   const bytesMax = context.settings.bodyBytesMax || Number.POSITIVE_INFINITY
   const packed = request.body
   let heldBytes = 0
   let outcome: WriteOutcome = { writtenCount: 0, rejectedCount: 0, message: null }
+  let timeout: HyperbyteError | null = null
   const hold = (byteCount: number): void => {
     if (byteCount <= heldBytes) return
     if (byteCount > Math.min(Math.max(bytesMax, 2 * PIECE_BYTES), bodyBudget.bytesMax - packed.length))
@@ -43,14 +52,26 @@ export async function writeInPieces(context: ServerContext, request: WriteReques
         throw tooLarge(`a body may unpack to ${UNPACKED_FACTOR * bytesMax} bytes`)
     }
     metrics.counts.writeBytes += unpackedBytes - packed.length
-    for await (const body of cutPieces(packed, pieceBytes, hold))
-      outcome = joinOutcomes(outcome, await engine.write({ ...request, body }))
-    return outcome
+    for await (const body of cutPieces(packed, pieceBytes, hold)) {
+      try {
+        // After a timeout, the other pieces do not wait for nodes that will not confirm them either.
+        outcome = joinOutcomes(
+          outcome,
+          await engine.write({ ...request, body, ...(timeout && { consistency: 'one' }) }),
+        )
+      } catch (error) {
+        if (!(error instanceof HyperbyteError && error.code === 'write-timeout')) throw error
+        timeout ??= error
+      }
+    }
   } catch (error) {
-    throw outcome.writtenCount > 0 ? asUnconfirmed(error) : error
+    const isUnavailable = error instanceof HyperbyteError && error.code === 'unavailable'
+    throw isUnavailable && (outcome.writtenCount > 0 || timeout !== null) ? new StoredInPart(error) : error
   } finally {
     bodyBudget.give(heldBytes)
   }
+  if (timeout !== null) throw timeout
+  return outcome
 }
 
 /** Calls `hold` with the number of bytes in memory whenever that grows. */

@@ -61,12 +61,25 @@ test('a body that is refused whole stores nothing, and gives its memory back', a
   expect(await post(packed)).toBe('204')
 })
 
-test('a failure after the first piece does not claim that nothing is stored', async () => {
+test('a failure after the first piece claims neither that nothing is stored, nor that all is', async () => {
   const { db, post } = await open()
   vi.spyOn(db.engine, 'write')
     .mockResolvedValueOnce({ writtenCount: 1, rejectedCount: 0, message: null })
     .mockRejectedValueOnce(new HyperbyteError('unavailable', 'no quorum'))
-  expect(await post(gzipSync(linesOf(50_000)))).toMatch(/^504 .*no quorum/)
+  expect(await post(gzipSync(linesOf(50_000)))).toMatch(/^500 .*only a part of the points.*no quorum/)
+})
+
+test('a write that gets 504 has stored all its pieces, and has waited for the other nodes once', async () => {
+  const { db, post } = await open()
+  const store = db.engine.write.bind(db.engine)
+  const write = vi.spyOn(db.engine, 'write').mockImplementation(async (request) => {
+    const outcome = await store(request)
+    if (request.consistency === 'one') return outcome
+    throw new HyperbyteError('write-timeout', 'timeout: stored on 1 of 2 nodes needed')
+  })
+  expect(await post(gzipSync(linesOf(50_000)))).toMatch(/^504 .*stored on 1 of 2/)
+  expect(await db.ask('SELECT count(v) FROM m')).toEqual(['m | time=0 count=50000'])
+  expect(write.mock.calls.filter(([{ consistency }]) => consistency !== 'one')).toHaveLength(1)
 })
 
 test('without max-body-size, only a body that is sent larger than the budget is refused', async () => {

@@ -27,7 +27,7 @@ import { refuseUnread } from '../refuse-unread.js'
 import type { ServerContext } from '../server-context.js'
 import { STATUS_OF_ERROR } from '../status-of-error.js'
 import { type RefusedTarget, refuse } from '../v2/bucket-parameter.js'
-import { writeInPieces } from '../write-in-pieces.js'
+import { StoredInPart, writeInPieces } from '../write-in-pieces.js'
 import type { TargetOutcome, WriteTarget } from './write-targets.js'
 
 const TOO_LARGE_FOR_ONE_STEP =
@@ -227,7 +227,10 @@ function answerWriteError(exchange: Exchange, target: WriteTarget, error: unknow
   }
   const status = exchange.isVersion2 && error.code === 'retention-policy-not-found' ? 404 : STATUS_OF_ERROR[error.code]
   exchange.refusal = refusalOfError(error)
-  exchange.error(status, error.code === 'database-not-found' ? databaseNotFound(target.database) : error.message)
+  exchange.error(
+    error instanceof StoredInPart ? 500 : status,
+    error.code === 'database-not-found' ? databaseNotFound(target.database) : error.message,
+  )
 }
 
 /** When Telegraf reads these words, it creates the database and tries again. */
