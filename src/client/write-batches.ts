@@ -3,6 +3,7 @@
  * them, as `find-rejected.ts` explains.
  */
 
+import { NameCount } from './codec/split-by-names.js'
 import {
   droppedCount,
   findRejected,
@@ -35,6 +36,7 @@ export class BatchWriter {
   readonly totals: WriteTotals = { lineCount: 0, rejectedCount: 0, batchCount: 0 }
   readonly #options: BatchWriterOptions
   #lines: string[] = []
+  #names = new NameCount()
 
   constructor(options: BatchWriterOptions) {
     this.#options = options
@@ -43,13 +45,15 @@ export class BatchWriter {
   async add(lines: readonly string[]): Promise<void> {
     for (const line of lines) {
       this.#lines.push(line)
-      if (this.#lines.length >= this.#options.batchLineCount) await this.flush()
+      this.#names.add(line)
+      if (this.#names.isFull || this.#lines.length >= this.#options.batchLineCount) await this.flush()
     }
   }
 
   async flush(): Promise<void> {
     const lines = this.#lines
     this.#lines = []
+    this.#names = new NameCount()
     if (lines.length === 0) return
     this.#options.onBatch?.(lines)
     const refusal = await this.#trySend(lines)

@@ -66,4 +66,5 @@ export async function loadParser() {
   return (await import('./influxql/parse-query.js')).parseQuery
 }
 export { INT64_MAX } from './domain/integer-limits.js'
+export { NEW_NAMES_MAX } from './domain/points/field-limit.js'
 export { DAY_MS, DAY_NS, HOUR_MS, HOUR_NS, MINUTE_MS, NS_PER_MS, SECOND_NS, WEEK_NS } from './domain/time-units.js'

@@ -1,10 +1,11 @@
 /**
  * Writes columns to a target in requests of a suitable size; one request runs while the next is gathered. When the
- * target is busy, the writer waits and tries again. When the target calls a request too large, the writer sends it in
- * halves. The caller decides what happens to rows that the target refuses.
+ * target is busy, the writer waits and tries again. When a request has too many names, or the target calls it too
+ * large, the writer sends it in halves. The caller decides what happens to rows that the target refuses.
  */
 
 import { ClientError } from '../client/client-error.js'
+import { hasTooManyNames } from '../client/codec/split-by-names.js'
 import { isRefusal } from '../client/find-rejected.js'
 import type { Target } from '../client/target.js'
 import type { PointColumns } from '../engine/index.js'
@@ -86,6 +87,8 @@ export class ColumnWriter {
   async #write(columns: readonly PointColumns[]): Promise<void> {
     const { target, database, retentionPolicy, isCompressed, isRestore = false, refusals, signal } = this.#options
     const call = { database, retentionPolicy, columns, isCompressed, isRestore, isCopy: this.#options.isCopy ?? false }
+    const parts = hasTooManyNames(columns) ? halve(columns) : null
+    if (parts !== null) return await this.#writeEach(parts)
     try {
       const unspelledCount = await retryBusy(async () => {
         await this.#options.confirm?.()
@@ -94,10 +97,14 @@ export class ColumnWriter {
       if (unspelledCount > 0) refusals.onUnspelled(unspelledCount)
     } catch (error) {
       const halves = isTooLarge(error) ? halve(columns) : null
-      if (halves !== null) for (const half of halves) await this.#write(half)
+      if (halves !== null) await this.#writeEach(halves)
       else if (isRefusal(error)) await refusals.onRefused(columns, error)
       else throw error
     }
+  }
+
+  async #writeEach(parts: readonly (readonly PointColumns[])[]): Promise<void> {
+    for (const part of parts) await this.#write(part)
   }
 }
 

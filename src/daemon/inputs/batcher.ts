@@ -7,8 +7,9 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { splitByNames } from '../../client/codec/split-by-names.js'
 import type { InputKind, InputValues } from '../../config/inputs/input-options.js'
-import { type ErrorCode, HyperbyteError, type Precision, type WriteOutcome } from '../../engine/index.js'
+import { type ErrorCode, HyperbyteError, joinOutcomes, type Precision, type WriteOutcome } from '../../engine/index.js'
 import { type Client, type Refusal, refusalOfBug, refusalOfError, refusalOfWrite } from '../clients/refusal.js'
 import { createOnWrite } from '../http/create-on-write.js'
 import type { ListenerServices } from '../listener-services.js'
@@ -170,7 +171,7 @@ export class Batcher {
     }
   }
 
-  async #store({ address: client, database }: Client, body: Buffer): Promise<WriteOutcome> {
+  async #store({ address: client, database }: Client, lines: Buffer): Promise<WriteOutcome> {
     const { engine } = this.#services
     const { 'retention-policy': retentionPolicy, 'consistency-level': level, precision = 'n' } = this.#options
     if (engine.catalog.database(database) === undefined) {
@@ -180,7 +181,10 @@ export class Batcher {
       await this.#creating
     }
     const target = { database, retentionPolicy, precision, consistency: level || undefined }
-    return await engine.write({ format: 'line-protocol', body, nowNs: this.nowNs(), client, ...target })
+    const request = { format: 'line-protocol', nowNs: this.nowNs(), client, ...target } as const
+    const outcomes: WriteOutcome[] = []
+    for (const body of splitByNames(lines)) outcomes.push(await engine.write({ ...request, body }))
+    return outcomes.reduce(joinOutcomes)
   }
 
   #clientOf(sender: string): Client {

@@ -7,10 +7,12 @@ import type { WritePrecision } from '../domain/points/precision.js'
 import { floorToInterval, TIMESTAMP_NS_MAX } from '../domain/time-range.js'
 import { NANOSECONDS_PER } from '../domain/time-units.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
+import type { NameLimit } from '../metadata/series/name-limit.js'
 import { decodeBytes } from './decode-bytes.js'
 
 export interface LineProtocolOptions {
   readonly table: MemorySeriesTable
+  readonly names?: NameLimit
   readonly precision: WritePrecision
   /** For lines without a timestamp, truncated to the precision. */
   readonly nowNs: bigint
@@ -33,6 +35,7 @@ const ERROR_TEXT_MAX = 1 << 20
 export class LineContext {
   readonly body: Buffer
   readonly table: MemorySeriesTable
+  readonly names: NameLimit | undefined
   readonly batch: BatchWriter
   readonly unit: Unit
   readonly nowNs: bigint
@@ -41,9 +44,10 @@ export class LineContext {
   #errorText = 0
   #faultyCount = 0
 
-  constructor(body: Uint8Array, { table, precision, nowNs }: LineProtocolOptions, batch: BatchWriter) {
+  constructor(body: Uint8Array, { table, names, precision, nowNs }: LineProtocolOptions, batch: BatchWriter) {
     this.body = Buffer.isBuffer(body) ? body : Buffer.from(body.buffer, body.byteOffset, body.length)
     this.table = table
+    this.names = names
     this.batch = batch
     this.unit = UNITS.get(precision)!
     this.nowNs = this.unit.unitNs <= 1n ? nowNs : floorToInterval(nowNs, this.unit.unitNs)

@@ -24,7 +24,7 @@ export class LineProtocolParser implements PointParser {
     const context = this.#context
     const stop = Math.min(context.body.length, this.#pos + byteCount)
     while (this.#pos < stop) this.#pos = parseLines(context, this.#pos, stop)
-    context.batch.cut()
+    context.batch.pause()
     return this.#pos >= context.body.length
   }
 

@@ -10,7 +10,7 @@ import { FIELD_COUNT_MAX, TOO_MANY_FIELDS } from '../domain/points/field-limit.j
 import { BACKSLASH, COMMA, DOT, EQUALS, LOWER_I, LOWER_N, LOWER_U, MINUS, NINE, QUOTE, UPPER_N, ZERO } from './bytes.js'
 import { decodeBytes } from './decode-bytes.js'
 import { parseInt64, parseUint64 } from './parse-integer-text.js'
-import { BOOLEANS, LineFault } from './scan-point.js'
+import { BOOLEANS, type LineFault } from './scan-point.js'
 
 export interface FieldSpan {
   readonly name: string
@@ -22,8 +22,7 @@ export interface FieldSpan {
   readonly valueEnd: number
 }
 
-/** Throws `LineFault`. */
-export function parseFields(body: Buffer, start: number, end: number): FieldSpan[] {
+export function parseFields(body: Buffer, start: number, end: number): FieldSpan[] | LineFault {
   const fields: FieldSpan[] = []
   // Without backslashes and quotes the two passes agree: both stop at every comma and `=`.
   const section = body.subarray(start, end)
@@ -31,11 +30,11 @@ export function parseFields(body: Buffer, start: number, end: number): FieldSpan
   let pos = start
   while (pos < end) {
     const nameEnd = findNameEnd(body, pos, end)
-    if (nameEnd > end - 2) throw invalidValue(body, pos, nameEnd)
-    if (fields.length === FIELD_COUNT_MAX) throw new LineFault(TOO_MANY_FIELDS)
+    if (nameEnd > end - 2) return invalidValue(body, pos, nameEnd)
+    if (fields.length === FIELD_COUNT_MAX) return TOO_MANY_FIELDS
     const valueEnd = findValueEnd(body, nameEnd + 1, end)
     const field = describeField(body, pos, nameEnd, valueEnd)
-    if (!isChecked && !isValue(body, field)) throw invalidValue(body, pos, nameEnd)
+    if (!isChecked && !isValue(body, field)) return invalidValue(body, pos, nameEnd)
     fields.push(field)
     pos = valueEnd + 1
   }
@@ -43,7 +42,7 @@ export function parseFields(body: Buffer, start: number, end: number): FieldSpan
 }
 
 function invalidValue(body: Buffer, nameStart: number, nameEnd: number): LineFault {
-  return new LineFault(`invalid value: field-key=${decodeBytes(body, nameStart, nameEnd)}`)
+  return `invalid value: field-key=${decodeBytes(body, nameStart, nameEnd)}`
 }
 
 function findNameEnd(body: Buffer, start: number, end: number): number {

@@ -1,7 +1,7 @@
 /** The exact parser. It follows every rule of InfluxDB, and makes objects and strings for that. */
 
 import type { FieldValue } from '../domain/points/batch-writer.js'
-import { FIELD_COUNT_MAX, TOO_MANY_FIELDS } from '../domain/points/field-limit.js'
+import { FIELD_COUNT_MAX, TOO_MANY_FIELDS, TOO_MANY_NAMES } from '../domain/points/field-limit.js'
 import { describeNotUtf8 } from '../domain/points/point-drops.js'
 import { unitNsBySize, type WritePrecision } from '../domain/points/precision.js'
 import { TIMESTAMP_NS_MAX, TIMESTAMP_NS_MIN } from '../domain/time-range.js'
@@ -14,7 +14,15 @@ import { type FieldSpan, parseFields, unescapeString } from './parse-fields.js'
 import { parseInt64, parseUint64 } from './parse-integer-text.js'
 import { canonicalKey, checkKey } from './parse-series-key.js'
 import { scanLine } from './scan-line.js'
-import { checkRest, keyTooLong, LineFault, parseTimestamp, scanPoint, scanTimestamp } from './scan-point.js'
+import {
+  checkRest,
+  isFault,
+  keyTooLong,
+  type LineFault,
+  parseTimestamp,
+  scanPoint,
+  scanTimestamp,
+} from './scan-point.js'
 
 type Source = Pick<LineContext, 'body' | 'unit' | 'nowNs'>
 
@@ -26,12 +34,8 @@ export function parseLine(context: LineContext, lineStart: number): number {
   const { body } = context
   const end = scanLine(body, lineStart)
   const start = skipBlanks(body, lineStart, end)
-  try {
-    if (start < end && body[start] !== HASH) parsePoint(context, start, end)
-  } catch (error) {
-    if (!(error instanceof LineFault)) throw error
-    context.addError(start, end, error.reason)
-  }
+  const fault = start < end && body[start] !== HASH ? parsePoint(context, start, end) : null
+  if (fault !== null) context.addError(start, end, fault)
   return end + 1
 }
 
@@ -39,73 +43,76 @@ export function parseLine(context: LineContext, lineStart: number): number {
 export function checkLine(body: Buffer, precision: WritePrecision): string | null {
   const start = skipBlanks(body, 0, body.length)
   if (start === body.length || body[start] === HASH) return null
-  try {
-    const { spans, fields } = scanParts({ body, unit: UNITS.get(precision)!, nowNs: 0n }, start, body.length)
-    const keys = spans.tags.map(({ keyStart, keyEnd }) => decodeBytes(body, keyStart, keyEnd))
-    const reserved = keys.find((key) => RESERVED_IN_VERSION_2.includes(key))
-    if (reserved !== undefined) return `cannot use reserved tag key ${JSON.stringify(reserved)}`
-    if (fields.length > FIELD_COUNT_MAX) return TOO_MANY_FIELDS
-    return isValidUtf8(body, start, body.length) ? null : 'the line is not valid UTF-8'
-  } catch (error) {
-    if (!(error instanceof LineFault)) throw error
-    return error.reason
-  }
+  const parts = scanParts({ body, unit: UNITS.get(precision)!, nowNs: 0n }, start, body.length)
+  if (isFault(parts)) return parts
+  const { spans, fields } = parts
+  const keys = spans.tags.map(({ keyStart, keyEnd }) => decodeBytes(body, keyStart, keyEnd))
+  const reserved = keys.find((key) => RESERVED_IN_VERSION_2.includes(key))
+  if (reserved !== undefined) return `cannot use reserved tag key ${JSON.stringify(reserved)}`
+  if (fields.length > FIELD_COUNT_MAX) return TOO_MANY_FIELDS
+  return isValidUtf8(body, start, body.length) ? null : 'the line is not valid UTF-8'
 }
 
-/** `start` is the first byte that is not blank, `end` the end of the line. Throws `LineFault`. */
+/** `start` is the first byte that is not blank, `end` the end of the line. */
 function scanParts(source: Source, start: number, end: number) {
   const { body } = source
   const spans = scanPoint(body, start, end, SERIES_KEY_BYTES_MAX)
+  if (isFault(spans)) return spans
   const fields = parseFields(body, spans.fieldsStart, spans.fieldsEnd)
+  if (isFault(fields)) return fields
   const keyBytes = spans.keyEnd - start
   for (const { nameStart, nameEnd } of fields) {
     // InfluxDB refuses it only after a space or comma. After a tab it accepts a field without a name.
-    if (nameStart === nameEnd) throw new LineFault('missing field key')
+    if (nameStart === nameEnd) return 'missing field key'
     const byteCount = keyBytes + FIELD_SEPARATOR_BYTES + nameEnd - nameStart
-    if (byteCount > SERIES_KEY_BYTES_MAX) throw keyTooLong(byteCount, SERIES_KEY_BYTES_MAX)
+    if (byteCount > SERIES_KEY_BYTES_MAX) return keyTooLong(byteCount, SERIES_KEY_BYTES_MAX)
   }
-  return { spans, fields, timeNs: timestampOf(source, spans.fieldsEnd, end) }
+  const timeNs = timestampOf(source, spans.fieldsEnd, end)
+  return isFault(timeNs) ? timeNs : { spans, fields, timeNs }
 }
 
-/** Throws `LineFault`. */
-function parsePoint(context: LineContext, start: number, end: number): void {
-  const { body, batch, table, drops } = context
-  const { spans, fields, timeNs } = scanParts(context, start, end)
+function parsePoint(context: LineContext, start: number, end: number): LineFault | null {
+  const { body, batch, table, names, drops } = context
+  const parts = scanParts(context, start, end)
+  if (isFault(parts)) return parts
+  const { spans, fields, timeNs } = parts
   const reason = checkKey(body, spans)
   if (reason !== null) {
     drops.add('key', reason)
-    return
+    return null
   }
   const garbled = fields.find(
     ({ type, valueStart, valueEnd }) => type === 'string' && !isValidUtf8(body, valueStart, valueEnd),
   )
-  if (garbled !== undefined) throw new LineFault(describeNotUtf8(garbled.name))
-  const series = table.internKey(canonicalKey(body, spans))
+  if (garbled !== undefined) return describeNotUtf8(garbled.name)
+  const series = table.internKey(canonicalKey(body, spans), names)
+  if (series < 0) return TOO_MANY_NAMES
   const measurement = table.measurementOf(series)
   const storable = fields.filter((field) => field.name !== 'time')
   if (storable.length === 0) {
     drops.add('field', `invalid field name: input field "time" on measurement "${measurement}" is invalid`)
-    return
+    return null
   }
   const invalid = storable.find(({ nameStart, nameEnd }) => !isValidUtf8(body, nameStart, nameEnd))
   if (invalid !== undefined) {
     drops.add('field', `key contains invalid unicode: "${invalid.name}"`)
-    return
+    return null
   }
   const values = storable.map((field) => ({ name: field.name, type: field.type, value: readValue(body, field) }))
-  if (!batch.addRow(measurement, series, timeNs, values)) throw new LineFault(TOO_MANY_FIELDS)
+  return batch.addRow(measurement, series, timeNs, values) ? null : TOO_MANY_FIELDS
 }
 
-function timestampOf({ body, unit, nowNs }: Source, fieldsEnd: number, end: number): bigint {
+function timestampOf({ body, unit, nowNs }: Source, fieldsEnd: number, end: number): bigint | LineFault {
   const time = scanTimestamp(body, fieldsEnd, end)
+  if (isFault(time)) return time
   if (time.start === time.end) return nowNs
   const timestamp = parseTimestamp(decodeBytes(body, time.start, time.end))
+  if (isFault(timestamp)) return timestamp
   const value = timestamp * (unit.unitNs || unitNsBySize(timestamp))
   if (value < TIMESTAMP_NS_MIN || value > TIMESTAMP_NS_MAX) {
-    throw new LineFault(`time outside range ${TIMESTAMP_NS_MIN} - ${TIMESTAMP_NS_MAX}`)
+    return `time outside range ${TIMESTAMP_NS_MIN} - ${TIMESTAMP_NS_MAX}`
   }
-  checkRest(body, time.end, end)
-  return value
+  return checkRest(body, time.end, end) ?? value
 }
 
 function readValue(body: Buffer, { type, valueStart, valueEnd }: FieldSpan): FieldValue {

@@ -4,6 +4,7 @@
  */
 
 import { isUtf8 } from 'node:buffer'
+import { TOO_MANY_NAMES } from '../domain/points/field-limit.js'
 import { joinFields, NUMBERED_TYPES, type Shape, type SpelledField, spellField } from '../domain/points/shape.js'
 import { openKernel } from '../kernel/kernel.js'
 import { NEWLINE } from './bytes.js'
@@ -11,7 +12,7 @@ import type { LineContext } from './line-context.js'
 import { unescapeName } from './parse-fields.js'
 import { parseLine } from './parse-line.js'
 import { canonicalKey, checkKey } from './parse-series-key.js'
-import { LineFault, scanKey } from './scan-point.js'
+import { isFault, scanKey } from './scan-point.js'
 
 /** The kernel gets so many bytes of lines at a time. Only the exact parser reads a longer line. */
 const WINDOW_BYTES = 2 ** 18
@@ -27,6 +28,8 @@ const HEAD = { rowEnd: 0, template: 1, number: 2, keyEnd: 3, keyHash: 4, nextLin
 const TEMPLATE = { count: 2, fields: 6 } as const
 const NAME = { length: 2, bytes: 8 } as const
 const TYPE_MASK = 7
+/** Only the exact parser can tell what is wrong. */
+const WRONG_KEY = -2
 
 const kernel = openKernel()
 const bytes = Buffer.from(kernel.memory.buffer)
@@ -81,13 +84,14 @@ function addRows(context: LineContext, pos: number, offset: number, end: number,
     const keyEnd = words[head + HEAD.keyEnd] + offset
     const hash = words[head + HEAD.keyHash]
     const shape = isText || isUtf8(body.subarray(pos, next)) ? shapeAt(head) : null
-    let series = shape === null ? -1 : table.spellings.find(hash, view, pos - offset, keyEnd - pos)
-    if (series < 0 && shape !== null) series = learnKey(context, pos, keyEnd, hash)
+    let series = shape === null ? WRONG_KEY : table.spellings.find(hash, view, pos - offset, keyEnd - pos)
+    if (series === -1) series = learnKey(context, pos, keyEnd, hash)
     const [start, rowEnd] = [base + head + HEAD.size, base + (words[head + HEAD.rowEnd] >>> 2)]
     const isAdded =
       series >= 0 && batch.addKept(table.measurementOf(series), shape!, series, words, head + HEAD.time, start, rowEnd)
+    if (series === -1) context.addError(pos, Math.min(next - 1, body.length), TOO_MANY_NAMES)
     // The exact parser finds the same end of such a line.
-    if (!isAdded) parseLine(context, pos)
+    else if (!isAdded) parseLine(context, pos)
     pos = next
   }
   return pos
@@ -118,16 +122,12 @@ function learnField(key: number): SpelledField {
   return field
 }
 
-/** Returns the series of a key whose spelling is new, or -1 when the key is wrong. */
-function learnKey({ body, table }: LineContext, start: number, end: number, hash: number): number {
-  try {
-    const spans = scanKey(body, start, end + 1)
-    if (spans.keyEnd !== end || checkKey(body, spans) !== null) return -1
-    const series = table.internKey(canonicalKey(body, spans))
-    table.addSpelling(series, hash, body, start, end)
-    return series
-  } catch (error) {
-    if (error instanceof LineFault) return -1
-    throw error
-  }
+/** Returns the series of a key whose spelling is new, or `WRONG_KEY`, or -1 when the request has too many new names. */
+function learnKey({ body, table, names }: LineContext, start: number, end: number, hash: number): number {
+  if (names?.refusesAgain(body, start, end)) return -1
+  const spans = scanKey(body, start, end + 1)
+  if (isFault(spans) || spans.keyEnd !== end || checkKey(body, spans) !== null) return WRONG_KEY
+  const series = table.internKey(canonicalKey(body, spans), names)
+  if (series >= 0) table.addSpelling(series, hash, body, start, end)
+  return series
 }

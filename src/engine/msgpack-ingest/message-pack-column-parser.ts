@@ -47,13 +47,13 @@ export class MessagePackColumnParser implements PointParser {
   #blocksBegun = 0
   #block: Block | null = null
 
-  constructor(body: Uint8Array, { table, precision, nowNs }: MessagePackOptions) {
+  constructor(body: Uint8Array, { table, names, precision, nowNs }: MessagePackOptions) {
     this.#body = body
     this.#reader = new MessagePackReader(body)
     this.#unitNs = unitNsOf(precision)
     this.#nowNs = floorToInterval(nowNs, this.#unitNs)
     this.#table = table
-    this.#series = new SeriesResolver(this.#reader, table)
+    this.#series = new SeriesResolver(this.#reader, table, names)
   }
 
   parseSlice(byteCount: number): boolean {
@@ -68,7 +68,7 @@ export class MessagePackColumnParser implements PointParser {
           bytesLeft -= (this.#reader.position - start) >>> 2
         } else bytesLeft -= this.#storeRows(this.#block, bytesLeft)
       }
-      this.#batch.cut()
+      this.#batch.pause()
       return false
     } catch (error) {
       if (!(error instanceof MessagePackFault)) throw error

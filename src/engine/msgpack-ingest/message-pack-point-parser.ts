@@ -11,6 +11,7 @@ import { describeNotUtf8, PointDrops } from '../domain/points/point-drops.js'
 import { unitNsOf, type WritePrecision } from '../domain/points/precision.js'
 import { floorToInterval } from '../domain/time-range.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
+import type { NameLimit } from '../metadata/series/name-limit.js'
 import { readTypedValue } from './field-values.js'
 import { MessagePackFault, MessagePackReader, NOT_UTF8 } from './message-pack-reader.js'
 import { readTimestampNs } from './read-timestamp.js'
@@ -20,6 +21,7 @@ const POINT_KEYS = ['measurement', 'tags', 'fields', 'timestamp']
 
 export interface MessagePackOptions {
   readonly table: MemorySeriesTable
+  readonly names?: NameLimit
   readonly precision: WritePrecision
   /** For points without a timestamp, truncated to the precision. */
   readonly nowNs: bigint
@@ -45,12 +47,12 @@ export class MessagePackPointParser implements PointParser {
   #pointCount = -1
   #pointsRead = 0
 
-  constructor(body: Uint8Array, { table, precision, nowNs }: MessagePackOptions) {
+  constructor(body: Uint8Array, { table, names, precision, nowNs }: MessagePackOptions) {
     this.#reader = new MessagePackReader(body)
     this.#unitNs = unitNsOf(precision)
     this.#nowNs = floorToInterval(nowNs, this.#unitNs)
     this.#table = table
-    this.#series = new SeriesResolver(this.#reader, table)
+    this.#series = new SeriesResolver(this.#reader, table, names)
   }
 
   parseSlice(byteCount: number): boolean {
@@ -61,7 +63,7 @@ export class MessagePackPointParser implements PointParser {
         this.#readPoint()
         this.#pointsRead++
       }
-      this.#batch.cut()
+      this.#batch.pause()
       return this.#isFinished()
     } catch (error) {
       if (!(error instanceof MessagePackFault)) throw error

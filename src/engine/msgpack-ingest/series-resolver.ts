@@ -4,8 +4,9 @@
  */
 
 import { HyperbyteError } from '../domain/errors.js'
-import { TAG_COUNT_MAX, TOO_MANY_TAGS } from '../domain/points/field-limit.js'
+import { TAG_COUNT_MAX, TOO_MANY_NAMES, TOO_MANY_TAGS } from '../domain/points/field-limit.js'
 import type { MemorySeriesTable } from '../metadata/series/memory-series-table.js'
+import type { NameLimit } from '../metadata/series/name-limit.js'
 import { encodeSeriesKey, SERIES_KEY_BYTES_MAX } from '../metadata/series/series-key.js'
 import type { Tag } from '../metadata/series/series-table.js'
 import { MessagePackFault, type MessagePackReader } from './message-pack-reader.js'
@@ -26,12 +27,14 @@ export function skipToSpan(reader: MessagePackReader): Span {
 export class SeriesResolver {
   readonly #reader: MessagePackReader
   readonly #table: MemorySeriesTable
+  readonly #names: NameLimit | undefined
   /** Ordinals by the encoded bytes of measurement and tags. */
   readonly #ordinals = new Map<string, number>()
 
-  constructor(reader: MessagePackReader, table: MemorySeriesTable) {
+  constructor(reader: MessagePackReader, table: MemorySeriesTable, names?: NameLimit) {
     this.#reader = reader
     this.#table = table
+    this.#names = names
   }
 
   /** Returns the ordinal. Leaves the reader where it is. */
@@ -73,7 +76,9 @@ export class SeriesResolver {
     if (key.length > SERIES_KEY_BYTES_MAX) {
       throw new MessagePackFault(`max key length exceeded: ${key.length} > ${SERIES_KEY_BYTES_MAX}`)
     }
-    return this.#table.internKey(key)
+    const series = this.#table.internKey(key, this.#names)
+    if (series < 0) throw new MessagePackFault(TOO_MANY_NAMES)
+    return series
   }
 }
 

@@ -84,9 +84,10 @@ export class MetadataMemory {
     const use = measureUse(used, this.#parts.options)
     this.warnIfNear(used)
     if (use.byteCount + addedBytesMax <= use.byteCountMax) return null
-    const { batch, refused } = admitRows(write, use)
+    const { batch, refused, freeBytes } = admitRows(write, use)
     if (refused === null) return null
-    const reason = `memory.limit exceeded: metadata takes ${mebibytes(use.byteCount)} of its ${mebibytes(use.byteCountMax)} MiB, which leaves no room for ${refused}; ${this.#removal}, or raise ${settingOf(use)}`
+    // The admitted rows of this write count too.
+    const reason = `memory.limit exceeded: metadata takes ${mebibytes(use.byteCountMax - freeBytes)} of its ${mebibytes(use.byteCountMax)} MiB, which leaves no room for ${refused}; ${this.#removal}, or raise ${settingOf(use)}`
     return { batch, refusals: [{ kind: 'series', rowCount: write.checked.batch.rowCount - batch.rowCount, reason }] }
   }
 
@@ -143,17 +144,14 @@ interface Room {
   refused: string | null
 }
 
-function admitRows(
-  write: GrowingWrite,
-  { byteCount, byteCountMax }: MetadataUse,
-): { batch: PointBatch; refused: string | null } {
+function admitRows(write: GrowingWrite, { byteCount, byteCountMax }: MetadataUse): Room & { batch: PointBatch } {
   const room: Room = { freeBytes: byteCountMax - byteCount, historyBytes: HISTORY_SHARE * byteCountMax, refused: null }
   const parts = write.checked.batch.measurements.flatMap((part) => {
     const rows = Uint32Array.from({ length: part.rowCount }, (_, row) => row).filter(admissionOf(write, part, room))
     if (rows.length === part.rowCount) return part
     return rows.length === 0 ? [] : selectRows(part, rows)
   })
-  return { batch: batchOf(parts), refused: room.refused }
+  return { batch: batchOf(parts), ...room }
 }
 
 /** Returns a test for the rows of one measurement. It takes the bytes of each admitted row from `room`. */

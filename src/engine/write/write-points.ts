@@ -10,6 +10,7 @@ import { HyperbyteError } from '../domain/errors.js'
 import type { ParsedPoints, PointParser } from '../domain/points/parsed-points.js'
 import { LineProtocolParser } from '../line-protocol/line-protocol-parser.js'
 import type { Database } from '../metadata/meta-state.js'
+import { NameLimit } from '../metadata/series/name-limit.js'
 import { MessagePackColumnParser } from '../msgpack-ingest/message-pack-column-parser.js'
 import { MessagePackPointParser } from '../msgpack-ingest/message-pack-point-parser.js'
 import type { WriteFormat, WriteOutcome, WriteRequest } from '../ports/write-request.js'
@@ -41,7 +42,8 @@ export function findDatabase(path: WritePath, name: string): Database {
 
 async function parseBody(path: WritePath, runtime: DatabaseRuntime, request: WriteRequest): Promise<ParsedPoints> {
   const { precision, nowNs, body, format } = request
-  const parser: PointParser = new PARSERS[format](body, { table: runtime.seriesTable, precision, nowNs })
+  const [table, names] = [runtime.seriesTable, new NameLimit(runtime.seriesIndex)]
+  const parser: PointParser = new PARSERS[format](body, { table, names, precision, nowNs })
   if (body.length > UNPACED_BYTES_MAX) await path.turns.next()
   while (!path.timeParsing(() => parser.parseSlice(SLICE_BYTES))) await path.turns.next()
   return parser.finish()

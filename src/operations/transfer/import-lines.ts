@@ -6,6 +6,7 @@
 
 import { ClientError } from '../../client/client-error.js'
 import { decodeRaw, encodeRaw } from '../../client/codec/raw-text.js'
+import { splitByNames } from '../../client/codec/split-by-names.js'
 import { splitLines } from '../../client/codec/split-lines.js'
 import { ignoreConflict } from '../../client/ensure-policy.js'
 import { isRefusal, recoverLines } from '../../client/find-rejected.js'
@@ -184,16 +185,17 @@ async function storePoints(
   if (target === null) return
   const place = { database, retentionPolicy, precision, isCompressed }
   const write = (bytes: Uint8Array) => retryBusy(() => target.write({ ...place, body: bytes }), signal)
-  let rest = body
-  while (rest.length > 0) {
-    const refusal = await refusalOf(() => write(rest))
-    if (refusal === null) return
-    const swallowed = await recoverLines(splitLines(decodeRaw(rest)), refusal, {
+  const pieces = [...splitByNames(body)]
+  for (let piece = pieces.shift(); piece !== undefined; piece = pieces.shift()) {
+    const refusal = await refusalOf(() => write(piece))
+    if (refusal === null) continue
+    const swallowed = await recoverLines(splitLines(decodeRaw(piece)), refusal, {
       send: (part) => write(encodeRaw(part.join('\n') + '\n')),
       onRejected: ({ line, reason }) => rejected.add(line, reason),
     })
-    rest = encodeRaw(swallowed.join('\n'))
+    const rest = encodeRaw(swallowed.join('\n'))
     refuseOverwrites(rest, options)
+    pieces.unshift(...splitByNames(rest))
   }
 }
 

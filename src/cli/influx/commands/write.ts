@@ -1,6 +1,7 @@
 /** `influx write` and `influx delete`. */
 
 import { encodeRaw } from '../../../client/codec/raw-text.js'
+import { splitByNames } from '../../../client/codec/split-by-names.js'
 import { RateLimiter } from '../../../operations/rate-limiter.js'
 import { type Commands, command } from '../command.js'
 import { emptyErrorsFile } from '../errors-file.js'
@@ -49,9 +50,10 @@ export const commands: Commands = {
       const rate = parseBytesPerSecond(flags['rate-limit'])
       const [limiter, { signal }] = [new RateLimiter(rate), new AbortController()]
       const send = async (lines: string, precision: string) => {
-        const request = { search: { bucket, precision }, body: encodeRaw(lines) }
-        await limiter.take(request.body.length, signal)
-        await server.ask('failed to write data', 'POST write', request)
+        for (const body of splitByNames(encodeRaw(lines))) {
+          await limiter.take(body.length, signal)
+          await server.ask('failed to write data', 'POST write', { search: { bucket, precision }, body })
+        }
       }
       await sendInBatches(inputOf(flags, args[0]), send, Math.min(rate, BATCH_LENGTH))
     },

@@ -5,6 +5,7 @@
 
 import { createSocket } from 'node:dgram'
 import { createRequire } from 'node:module'
+import { splitByNames } from '../../../client/codec/split-by-names.js'
 import { HTTP_1_ONLY } from '../../../client/http-version.js'
 
 export interface DestinationTarget {
@@ -54,10 +55,12 @@ function openHttp(
   const address = `${url.origin}${url.pathname.replace(/\/$/, '')}/write?${params}`
   const headers = { 'user-agent': 'InfluxDBClient', ...credentialsOf(url) }
   return {
-    send: async (body, signal) => {
-      const answer = await request(address, { method: 'POST', headers, body, dispatcher, signal })
-      await answer.body.dump()
-      if (answer.statusCode >= 300) throw new Error(`status ${answer.statusCode}`)
+    send: async (lines, signal) => {
+      for (const body of splitByNames(lines)) {
+        const answer = await request(address, { method: 'POST', headers, body, dispatcher, signal })
+        await answer.body.dump()
+        if (answer.statusCode >= 300) throw new Error(`status ${answer.statusCode}`)
+      }
     },
     close: () => dispatcher.destroy(),
   }

@@ -1,6 +1,6 @@
 /**
  * Makes a `PointBatch` of rows that arrive one by one, with their measurements mixed. The rows wait in memory that all writers share.
- * `cut` copies them to one part for each measurement, whose size is known by then. Call it before each pause.
+ * `#cut` copies them to one part for each measurement, whose size is known by then. Call `pause` before other work runs.
  */
 
 import { withRoom } from '../collections/with-room.js'
@@ -33,6 +33,8 @@ interface OpenPart {
 const HEAD_WORDS = 7
 const WORD_COUNT_MIN = 2 ** 14
 const KEPT_WORDS_MAX = 2 ** 20
+/** A part takes 1.5 kB beside its rows. So a pause does not cut many parts with few rows each, until they take 32 MiB. */
+const SPARSE = { partCountMin: 1000, rowsPerPartMax: 32, wordCountMax: 2 ** 23 }
 
 let heads: Int32Array = new Int32Array(WORD_COUNT_MIN)
 let values: Int32Array = new Int32Array(WORD_COUNT_MIN)
@@ -51,6 +53,9 @@ export class BatchWriter {
   #last: OpenPart | null = null
   #headEnd = 0
   #valueEnd = 0
+  #pausedRowCount = 0
+  /** During a pause without a cut, the writer has taken the shared memory for itself. */
+  #taken: [heads: Int32Array, values: Int32Array] | null = null
   readonly #limit = new FieldLimit(() => [...this.#parts, ...this.#open.values()])
 
   /** Returns false, and adds nothing, when the request would have too many fields. */
@@ -75,7 +80,7 @@ export class BatchWriter {
     return true
   }
 
-  /** Copies words that hold packed rows, and returns their place for `addKept`. It is valid until the next cut. */
+  /** Copies words that hold packed rows, and returns their place for `addKept`. It is valid until the next pause. */
   keep(words: Int32Array): number {
     const start = this.#reserve(words.length)
     values.set(words, start)
@@ -112,8 +117,28 @@ export class BatchWriter {
     return true
   }
 
-  cut(): void {
+  pause(): void {
     if (owner !== this) return
+    const { size } = this.#open
+    const isSparse = size >= SPARSE.partCountMin && this.#headEnd / HEAD_WORDS < size * SPARSE.rowsPerPartMax
+    // Refused lines leave their words here too, and only a cut frees them.
+    const isGrowing = this.rowCount > this.#pausedRowCount
+    this.#pausedRowCount = this.rowCount
+    if (isSparse && isGrowing && this.#valueEnd <= SPARSE.wordCountMax) {
+      this.#taken = [heads, values]
+      heads = new Int32Array(WORD_COUNT_MIN)
+      values = new Int32Array(WORD_COUNT_MIN)
+      owner = null
+    } else this.#cut()
+  }
+
+  finish(): PointBatch {
+    this.#own()
+    this.#cut()
+    return batchOf(this.#parts)
+  }
+
+  #cut(): void {
     const parts = [...this.#open.values()].map(emptyPart)
     spreadRows(heads, this.#headEnd, values, parts)
     for (const part of parts) if (part.rowCount > 0) this.#parts.push(part)
@@ -126,15 +151,16 @@ export class BatchWriter {
     if (values.length > KEPT_WORDS_MAX) values = new Int32Array(WORD_COUNT_MIN)
   }
 
-  finish(): PointBatch {
-    this.cut()
-    return batchOf(this.#parts)
+  #own(): void {
+    // The other writer was given up after an error.
+    if (owner !== null && owner !== this) owner.#cut()
+    owner = this
+    if (this.#taken !== null) [heads, values] = this.#taken
+    this.#taken = null
   }
 
   #reserve(wordCount: number): number {
-    // The other writer was given up after an error.
-    if (owner !== this) owner?.cut()
-    owner = this
+    this.#own()
     const start = this.#valueEnd
     this.#valueEnd += wordCount
     if (this.#valueEnd > values.length) values = withRoom(values, this.#valueEnd)

@@ -12,6 +12,7 @@
 import { assert, HyperbyteError } from '../../domain/errors.js'
 import type { Steps } from '../../domain/work/steps.js'
 import { KeyList } from './key-list.js'
+import type { NameLimit } from './name-limit.js'
 import { type SeriesId, seriesIdOf } from './series-id.js'
 import { decodeMeasurement, decodeSeriesKey, encodeSeriesKey, measurementEnd } from './series-key.js'
 import type { SeriesTable, Tag } from './series-table.js'
@@ -102,11 +103,11 @@ export class MemorySeriesTable implements SeriesTable {
     return this.internKey(encodeSeriesKey(measurement, tags))
   }
 
-  /** Returns the ordinal of a canonical key, and adds a new key. */
-  internKey(canonicalKey: Uint8Array): number {
+  /** Returns the ordinal of a canonical key, and adds a new key. Returns -1 if `limit` refuses that. */
+  internKey(canonicalKey: Uint8Array, limit?: NameLimit): number {
     const id = this.#idOfKey(canonicalKey)
     const ordinal = this.ordinalOfId(id)
-    if (ordinal < 0) return this.#add(canonicalKey, id)
+    if (ordinal < 0) return limit?.admit(canonicalKey) === false ? -1 : this.#add(canonicalKey, id)
     if (!this.#keys.isKeyOf(ordinal, canonicalKey)) throw this.#collision(ordinal, canonicalKey)
     return ordinal
   }
