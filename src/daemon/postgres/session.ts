@@ -5,7 +5,7 @@
 
 import { randomInt } from 'node:crypto'
 import { statementError } from '../../postgres/sql-state.js'
-import { parseStatements } from '../../postgres/statements/parse-statements.js'
+import { parseStatements, type Statement } from '../../postgres/statements/parse-statements.js'
 import type { ResultColumn } from '../../postgres/values/types.js'
 import type { Identity } from '../auth/identity.js'
 import { PIECE_BYTES } from '../http/encode/byte-writer.js'
@@ -109,7 +109,7 @@ export class Session {
     const source = body.string()
     body.end()
     this.#state.statements.delete('')
-    const statements = parseStatements(source)
+    const statements = withLocalRollups(parseStatements(source))
     this.#state.hasSeveralStatements = statements.length > 1
     for (const statement of statements) {
       if (this.#wire.isClosed) return
@@ -218,6 +218,14 @@ export class Session {
     if (this.#wire.out.length >= PIECE_BYTES) await this.#wire.flush()
     if (++this.#stepCount % STEPS_PER_TURN === 0) await new Promise(setImmediate)
   }
+}
+
+/** A SET that comes with a query is meant for that query. In a pooled session, it would cut the totals of later ones without a sign. */
+function withLocalRollups(statements: Statement[]): Statement[] {
+  if (!statements.some(({ kind }) => kind === 'select')) return statements
+  return statements.map((each) =>
+    each.kind === 'set' && each.name === 'hyperbyte.rollups' ? { ...each, isLocal: true } : each,
+  )
 }
 
 function readFormats(body: MessageBody): number[] {

@@ -102,6 +102,12 @@ describe('UDP', () => {
 })
 
 describe('Graphite', () => {
+  test('a batch may have more new measurements than one request may add', async () => {
+    const input = await open('graphite', { 'batch-size': 10_500, 'batch-timeout': '1h' })
+    await sendStream(input.port, Array.from({ length: 10_500 }, (_, i) => `metric${i} 1 1700000000\n`).join(''))
+    expect(await input.settled(10_500)).toEqual({ stored: 10_500 })
+  })
+
   test('every line is stored or counted, in /metrics and SHOW STATS', async () => {
     await db.write('taken value=1i 1')
     const input = await open('graphite', { database: 'db' })

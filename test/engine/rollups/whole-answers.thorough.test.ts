@@ -129,8 +129,17 @@ test('the advice of an error leaves a pooled session as it was', async () => {
   const client = await (await serve()).connect()
   const text = 'SELECT sum(wh) FROM meter'
   const [, advice] = /send "(.*)" with/.exec(await client.query(text).then(String, String))!
-  expect(await client.query(`${advice} ${text}`)).toMatchObject([{}, { rows: [{ sum: expect.anything() }] }])
-  await expect(client.query(text)).rejects.toThrow('needs raw points')
+  for (const set of [advice, 'SET hyperbyte.rollups = off;']) {
+    expect(await client.query(`${set} ${text}`)).toMatchObject([{}, { rows: [{ sum: expect.anything() }] }])
+    await expect(client.query(text)).rejects.toThrow('needs raw points')
+  }
+})
+
+test('CSV has no place for the error of a statement, so the request fails', async () => {
+  const { httpUrl } = await serve()
+  const query = new URLSearchParams({ db: 'db', q: 'SELECT temp FROM meter WHERE temp > 100' })
+  const response = await fetch(`${httpUrl}/query?${query}`, { headers: { accept: 'application/csv' } })
+  expect([response.status, await response.text()]).toEqual([400, expect.stringContaining('needs raw points')])
 })
 
 test('HTTP, the CLI, the shell and the console can ask SQL for raw points only', async () => {

@@ -21,6 +21,8 @@ const UNFINISHED: readonly ErrorCode[] = [
   'no-space',
   'corrupt',
 ]
+/** The statement is right here too, but its raw points have expired. */
+const OF_ROLLUP = /\brollup /
 
 export class CsvEncoder implements ResultEncoder {
   readonly contentType: string
@@ -80,7 +82,8 @@ export class CsvEncoder implements ResultEncoder {
 
   #forgetStatement(statementId: number, error: string, code: ErrorCode = 'invalid'): void {
     const hasRows = statementId === this.#statementId
-    if (UNFINISHED.includes(code) || (hasRows && this.#statementStart === -1)) throw new HyperbyteError(code, error)
+    const isRight = UNFINISHED.includes(code) || OF_ROLLUP.test(error)
+    if (isRight || (hasRows && this.#statementStart === -1)) throw new HyperbyteError(code, error)
     if (!hasRows) return
     this.#writer.length = this.#statementStart
     this.#statementId = this.#previousStatementId
