@@ -17,7 +17,7 @@ const BUNDLE = path.join(ROOT, 'bundle')
 const SOURCE = withSlashes(path.join(ROOT, 'src', path.sep))
 const { resolve } = createRequire(import.meta.url)
 
-/** Files that are loaded by their names: by bin/run.js, by oclif, as worker threads, and by the fault suite. */
+/** Files that are loaded by their names: by bin/run.js, by oclif, as threads and processes, and by the fault suite. */
 const ENTRIES = {
   'start-program': 'src/cli/start-program.ts',
   'start-image': 'src/cli/image/start-image.ts',
@@ -26,6 +26,7 @@ const ENTRIES = {
   'help-command': 'node_modules/@oclif/plugin-help/lib/commands/help.js',
   'shard-thread': 'src/operations/backfill/files/shard-thread.ts',
   'writer-thread': 'src/engine/storage/write/writer-thread.ts',
+  'sql-child': 'src/engine/sql-process/sql-child.ts',
   'duckdb-api': 'node_modules/@duckdb/node-api/lib/index.js',
   bcryptjs: 'node_modules/bcryptjs/index.js',
   'wasm-zstd': 'node_modules/@foxglove/wasm-zstd/dist/wasm-zstd.js',
@@ -46,6 +47,7 @@ const PATCHES = [
   // These look for files from their places in src or node_modules.
   ['daemon/http/versions.ts', "'../../../package.json'", "'../package.json'"],
   ['routes/console-files.ts', "'../../../../bundle/console/'", "'./console/'"],
+  ['sql-process/sql-process.ts', "'../../../bin/sql-process.js'", "'../bin/sql-process.js'"],
   ['kernel/kernel.ts', "'#kernel.wasm'", "'./kernel.wasm'"],
   ['metadata/bcrypt-hash.ts', "resolve('bcryptjs')", "resolve('./bcryptjs.js')"],
   ['parquet/open-codecs.ts', "'@foxglove/wasm-zstd/dist/wasm-zstd.js'", "'./wasm-zstd.js'"],

@@ -18,10 +18,11 @@ const STAGES = {
   'msgpack-ingest': ['metadata'],
   wal: ['kernel', 'disk', 'leveldb'],
   registry: ['disk', 'leveldb'],
-  parquet: ['duckdb', 'kernel', 'metadata', 'registry'],
+  parquet: ['kernel', 'metadata', 'registry'],
   compaction: ['registry'],
   tier: ['registry'],
   query: ['kernel', 'influxql', 'metadata'],
+  'sql-process': ['duckdb', 'query'],
   flux: ['kernel', 'query'],
   'flux-storage': ['influxql', 'metadata', 'query', 'flux'],
   storage: [
@@ -34,6 +35,7 @@ const STAGES = {
     'compaction',
     'metadata',
     'query',
+    'sql-process',
     'influxql',
   ],
 }

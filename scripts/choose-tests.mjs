@@ -19,6 +19,7 @@ const WATCHED = {
   'test/conformance/': ['src/engine/influxql/', 'src/engine/query/', 'src/daemon/http/'],
   'test/cli/influx/': ['src/daemon/http/v2/'],
   'test/daemon/postgres/': ['src/postgres/', 'src/engine/sql-query/'],
+  'test/engine/sql-process/': ['src/engine/duckdb/', 'src/engine/requests/run-sql.ts', 'bin/'],
   'test/docs/': ['docs/', 'README.md'],
   'test/deploy/': ['deploy/', 'Dockerfile', 'src/cli/image/'],
   'test/packaging/': ['bin/', 'scripts/build', 'package.json'],

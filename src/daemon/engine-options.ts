@@ -70,6 +70,7 @@ export function toEngineOptions(
       availableBytes: availableMemoryBytes,
     },
     duckdbThreads: values['duckdb.threads'],
+    libraryPath: process.env['LD_LIBRARY_PATH'],
     maxSeriesPerDatabase: values['data.max-series-per-database'],
     maxMeasurementsPerDatabase: values['data.max-measurements-per-database'],
     maxValuesPerTag: values['data.max-values-per-tag'],

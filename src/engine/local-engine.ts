@@ -60,7 +60,8 @@ import type { FluxRequest } from './requests/flux-request.js'
 import { FluxRunner } from './requests/flux-runner.js'
 import { makeCatalog } from './requests/make-catalog.js'
 import { type QueryStage, runQuery } from './requests/run-influxql.js'
-import { SqlRunner } from './requests/run-sql.js'
+import { SQL_MACROS, SqlRunner } from './requests/run-sql.js'
+import { SqlProcesses } from './sql-process/sql-processes.js'
 import type { TrustedClock } from './state/clock/trusted-clock.js'
 import type { DatabaseRuntime } from './state/database-runtime.js'
 import { EngineState, type EngineStores } from './state/engine-state.js'
@@ -96,6 +97,7 @@ export class LocalEngine implements Engine, WritePath {
   readonly #deletions: RowDeletions
   readonly #writer: CatalogWriter
   readonly #flusher: Flusher
+  readonly #sqlProcesses: SqlProcesses
   readonly #smallWrites = new SmallWrites(this)
   readonly pauses: WritePauses
   readonly moves: Moves
@@ -147,7 +149,7 @@ export class LocalEngine implements Engine, WritePath {
     this.#changes = changes
     this.#flusher = flusher
     this.#disk = disk
-    this.clickhouse = clickhouse ? new ClickHouseRows(state, changes, state.duckdbs.duckdb) : null
+    this.clickhouse = clickhouse ? new ClickHouseRows(state, changes) : null
     this.rows = this.clickhouse ?? parquetRows({ state, changes, deletions, disk }, flusher)
     this.catalog = makeCatalog(state, this.rows)
     const holds: ExpiryHolds = {
@@ -156,7 +158,10 @@ export class LocalEngine implements Engine, WritePath {
       check: (groups) => checkExpiry(state, groups),
     }
     const housekeeping = new Housekeeping(state, flusher, disk, new Retention(state, this.rows, holds))
-    const { systemMemory } = state.options
+    const processes = new SqlProcesses({ ...given, duckdb: state.duckdbs.sqlOptions, macros: SQL_MACROS })
+    this.#sqlProcesses = processes
+    const { systemMemory: own } = state.options
+    const systemMemory = own && { ...own, usedBytes: () => own.usedBytes() + processes.usedBytes }
     const guard = systemMemory && new MemoryGuard(systemMemory)
     const starts = systemMemory && new QueryStarts(systemMemory, monotonicMs)
     const queries = new RunningQueries(monotonicMs, state.queryMemory, state.holds.queries, guard, starts)
@@ -216,7 +221,7 @@ export class LocalEngine implements Engine, WritePath {
       statistics: this.#statistics,
       catalog: this.catalog,
       locks: state.locks,
-      duckdb: state.duckdbs.duckdb,
+      processes,
       openRelation: (request, signal) => this.rows.reader.openRelation(request, signal),
     })
     this.observe = new LocalInsight({
@@ -228,6 +233,7 @@ export class LocalEngine implements Engine, WritePath {
       rows: this.#counts,
       lateRows: this.#lateWrites.counts,
       sql: this.sql.counts,
+      sqlProcesses: processes,
       flux: this.flux.counts,
       statistics: this.#statistics,
     })
@@ -452,6 +458,7 @@ export class LocalEngine implements Engine, WritePath {
   }
 
   async #close(): Promise<void> {
+    await this.#sqlProcesses.close()
     await this.repairs.stop()
     await this.rows.close()
     await this.files?.stop()

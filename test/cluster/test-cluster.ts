@@ -208,6 +208,10 @@ export class TestCluster {
     this.#nodes.get(node)!.child.kill('SIGCONT')
   }
 
+  processIdOf(node: number): number {
+    return this.#nodes.get(node)!.child.pid!
+  }
+
   logOf(node: number): string {
     return this.#nodes.get(node)!.log()
   }

@@ -6,6 +6,7 @@ import { seededRandom } from '../support/random.js'
 import { openTestEngine, TEST_NOW_NS, type TestEngine } from './open-test-engine.js'
 import { ask, encodeEvents, requestOf } from './query/ask.js'
 import { MemoryDatabase } from './query/memory-database.js'
+import { CRASHES } from './sql-process/harmful-sql.js'
 import { askSql } from './sql-query/ask-sql.js'
 
 const DAY_NS = 86_400_000_000_000n
@@ -190,6 +191,14 @@ export function testRowStore(
       ['29', null],
       [null, 'text'],
     ])
+  })
+
+  test('SQL goes on after a statement has crashed its process, also over long strings', async () => {
+    const db = await open()
+    const texts = Array.from({ length: 100 }, (_, i) => `${i}`.padEnd(30_000, 'x'))
+    await db.write(texts.map((text, i) => `m s="${text}" ${1000 * i}`).join('\n'))
+    await expect(askSql(db.engine, `${CRASHES[0]} FROM m`)).rejects.toMatchObject({ sqlState: 'XX000' })
+    expect((await askSql(db.engine, 'SELECT s FROM m ORDER BY time')).flat()).toEqual(texts)
   })
 
   test('SQL has the points of fields that are alike in their number, their series or their times', async () => {

@@ -38,6 +38,7 @@ hyperbyte db create db
 is "$(status_of 'http://127.0.0.1:8086/write?db=db' --data-binary 'm v=1 1')" 204
 is "$(count)" 1
 has "$(hyperbyte query -d db --sql --format csv -e 'SELECT sum(v) + 41 FROM m')" 42
+is "$(unit hyperbyte OOMPolicy)" continue
 
 step 'it survives a reload, and comes back after a crash'
 pid=$(unit hyperbyte MainPID)

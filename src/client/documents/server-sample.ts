@@ -152,6 +152,10 @@ const node = object({
   heapUsedBytes: count,
   heapTotalBytes: count,
   externalBytes: count,
+  /** The child processes that run SQL. `cpuSeconds` and `rssBytes` include them. */
+  sqlProcessCount: count,
+  sqlProcessBytes: count,
+  sqlProcessFailureCount: count,
   eventLoopDelaySeconds: count,
   openFileCount: optional(count),
   /** Lag behind the leader; null on a single node and on the leader. */

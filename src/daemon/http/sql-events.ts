@@ -57,7 +57,9 @@ export async function* sqlEventsOf(
     } while (chunk !== null)
     yield { kind: 'statement-end', statementId: 0, messages: result.warnings, error: null }
   } catch (error) {
-    if (!hasRows || !(error instanceof SqlError) || error.code === 'internal') throw error
+    if (!hasRows || !(error instanceof SqlError)) throw error
+    // The crash of a SQL process is no bug of the server.
+    if (error.code === 'internal' && !(error.cause instanceof HyperbyteError)) throw error
     yield { kind: 'statement-end', statementId: 0, messages: [], error: error.message, errorCode: error.code }
   } finally {
     await result.close()

@@ -7,7 +7,6 @@ import { earlier, intersection, rangeAround, type TimeRange } from '../domain/ti
 import { DAY_NS } from '../domain/time-units.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import { startStream } from '../domain/work/start-stream.js'
-import type { Duckdb } from '../duckdb/duckdb.js'
 import { throwIfEnded } from '../query/pace.js'
 import {
   type AggregateRequest,
@@ -43,13 +42,11 @@ export class ClickHouseReader implements Scanner {
   readonly #state: Metadata
   readonly #pause: () => Promise<void>
   readonly #servers: Servers
-  readonly #duckdb: Duckdb
 
-  constructor(state: Metadata, servers: Servers, duckdb: Duckdb) {
+  constructor(state: Metadata, servers: Servers) {
     this.#state = state
     this.#pause = pacer(state.options.monotonicMs)
     this.#servers = servers
-    this.#duckdb = duckdb
   }
 
   async *scan(asked: ScanRequest, signal: EndSignal, onPlan?: OnPlan): AsyncGenerator<GroupRows> {
@@ -96,7 +93,7 @@ export class ClickHouseReader implements Scanner {
   openRelation(request: RelationRequest, signal: EndSignal): Promise<OpenRelation> {
     const { pause } = this.#open(request, signal)
     const runtime = this.#state.runtime(request.table.database)
-    return copyRelation({ duckdb: this.#duckdb, runtime, pause, scan: (points) => this.scan(points, signal) }, request)
+    return copyRelation({ runtime, pause, scan: (points) => this.scan(points, signal) }, request)
   }
 
   /**

@@ -9,7 +9,6 @@
 import pLimit from 'p-limit'
 import { HyperbyteError } from '../domain/errors.js'
 import { ALL_TIME } from '../domain/time-range.js'
-import type { Duckdb } from '../duckdb/duckdb.js'
 import { makePolicyId, policyIdsOf } from '../metadata/clickhouse-changes.js'
 import type { MetaCommand } from '../metadata/meta-state.js'
 import { allRowsOf, withFreedTypes } from '../metadata/row-removals.js'
@@ -107,7 +106,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
   #timer: NodeJS.Timeout | undefined
   #loggedFault: string | null = null
 
-  constructor(state: Metadata, changes: MetadataChanges, duckdb: Duckdb) {
+  constructor(state: Metadata, changes: MetadataChanges) {
     const servers = new Servers(state.options.clickhouse!, () => state.meta.clickhouse?.shardCount ?? 1)
     const meta = new StoredMeta(servers, () => state.meta)
     const mirror = new NameMirror(state, servers)
@@ -121,7 +120,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
     this.#inserts = new Inserts(state, servers, this.#listing, new Placement({ state, changes, servers, meta }))
     this.#removals = removals
     this.#masks = new DeletedMasks(servers, state.options.monotonicMs)
-    this.reader = new ClickHouseReader(state, servers, duckdb)
+    this.reader = new ClickHouseReader(state, servers)
     this.backups = tableBackupsOf({ state, servers, meta })
     const growing = pLimit(1)
     this.addShards = (isDryRun) => growing(() => addShards({ state, changes, servers, meta }, isDryRun))

@@ -5,30 +5,24 @@
 
 import { rangeSetOf } from '../domain/range-set.js'
 import { floorToInterval, type TimeRange } from '../domain/time-range.js'
-import { VECTOR_ROWS } from '../duckdb/column-appender.js'
-import type { Duckdb } from '../duckdb/duckdb.js'
-import { SQL_TYPE } from '../duckdb/sql-type.js'
+import type { ColumnChunk } from '../duckdb/column-reader.js'
 import type { SeriesTable } from '../metadata/series/series-table.js'
-import { writeSeriesDictionary } from '../parquet/write-series-dictionary.js'
 import type { GroupRows, ScanField } from '../query/scan.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
 import { refuseUnsigned } from '../storage/sql/compile-field.js'
-import {
-  keepIfEnough,
-  type OpenRelation,
-  OWN_TABLE_PREFIX,
-  type RelationRequest,
-} from '../storage/sql/open-relation.js'
+import { KEY_COLUMNS } from '../storage/sql/copy-memtable.js'
+import { keepIfEnough, type OpenRelation, type RelationRequest } from '../storage/sql/open-relation.js'
+import { writeSeriesDictionary } from '../storage/sql/write-series-dictionary.js'
 import type { PointScan } from './scan-values.js'
 
 export interface CopyParts {
-  readonly duckdb: Duckdb
   readonly runtime: DatabaseRuntime
   pause(): Promise<void>
   scan(request: PointScan): AsyncIterable<GroupRows>
 }
 
 interface Copy {
+  readonly table: string
   readonly rowCount: number
   readonly series: ReadonlySet<number>
   /** Of the last row of the scan. */
@@ -37,8 +31,6 @@ interface Copy {
 
 /** A search copies so many rows from its end, and then all. */
 const SEARCHED_ROW_COUNTS = [2048, 65_536]
-
-let copyCount = 0
 
 export async function copyRelation(parts: CopyParts, request: RelationRequest): Promise<OpenRelation> {
   const { search } = request
@@ -52,43 +44,30 @@ export async function copyRelation(parts: CopyParts, request: RelationRequest): 
 
 /** `rowLimit`: 0 = all rows. */
 async function openCopy(parts: CopyParts, request: RelationRequest, rowLimit: number): Promise<OpenRelation> {
-  const { duckdb, runtime, pause } = parts
-  const { table, range, fields, tagKeys } = request
-  const tables: string[] = []
-  const release = async (): Promise<void> => {
-    // It fails only while DuckDB closes.
-    for (const name of tables) await duckdb.dropTable(name).catch(() => {})
-  }
-  try {
-    const rows = `${OWN_TABLE_PREFIX}copy_${copyCount++}`
-    const declared = fields.map(({ type }, i) => `, f${i} ${SQL_TYPE[type]}`).join('')
-    await duckdb.run(`CREATE TABLE ${rows} (_series UBIGINT, "time" TIMESTAMP_NS${declared})`)
-    tables.push(rows)
-    const scan = scanOf(runtime, request, rowLimit)
-    const { rowCount, series, lastNs } = await copyRows(parts, request, scan, rows)
-    if (tagKeys.length > 0) {
-      await writeSeriesDictionary(duckdb, `${rows}_tags`, [...series], tagKeys, runtime.seriesTable, pause)
-      tables.push(`${rows}_tags`)
-    }
-    const columns = [
-      ...fields.map((field, i) => `, ${checkUnsigned(runtime, request, field, `f${i}`)} AS f${i}`),
-      ...tagKeys.map((_, i) => `, t${i}`),
-    ]
-    const groups = runtime.fieldTypes.groupsIn(table.retentionPolicy, table.measurement, range)
-    const from = tables.length === 1 ? rows : `${rows} JOIN ${rows}_tags USING (_series)`
-    const where = rowCount === rowLimit ? ` WHERE ${beforeMicrosecond(lastNs, scan.isDescending)}` : ''
-    return {
-      sql: rowCount === 0 ? null : `SELECT _series, "time"${columns.join('')} FROM ${from}${where}`,
-      estimatedRowCount: rowCount,
-      hasTimesBefore1970: groups.some(({ startNs }) => startNs < 0n),
-      dictionaryRowCount: tagKeys.length === 0 ? 0 : series.size,
-      recheck: async () => {},
-      explain: async (error) => error,
-      release,
-    }
-  } catch (error) {
-    await release()
-    throw duckdb.explain(error)
+  const { runtime, pause } = parts
+  const { lease, table, range, fields, tagKeys } = request
+  const scan = scanOf(runtime, request, rowLimit)
+  const { table: rows, rowCount, series, lastNs } = await copyRows(parts, request, scan)
+  const tables = [rows]
+  if (tagKeys.length > 0)
+    tables.push(await writeSeriesDictionary(lease, [...series], tagKeys, runtime.seriesTable, pause))
+  const columns = [
+    ...fields.map((field, i) => `, ${checkUnsigned(runtime, request, field, `f${i}`)} AS f${i}`),
+    ...tagKeys.map((_, i) => `, t${i}`),
+  ]
+  const groups = runtime.fieldTypes.groupsIn(table.retentionPolicy, table.measurement, range)
+  const from = tables.length === 1 ? rows : `${rows} JOIN ${tables[1]} USING (_series)`
+  const where = rowCount === rowLimit ? ` WHERE ${beforeMicrosecond(lastNs, scan.isDescending)}` : ''
+  return {
+    sql: rowCount === 0 ? null : `SELECT _series, "time"${columns.join('')} FROM ${from}${where}`,
+    estimatedRowCount: rowCount,
+    hasTimesBefore1970: groups.some(({ startNs }) => startNs < 0n),
+    dictionaryRowCount: tagKeys.length === 0 ? 0 : series.size,
+    recheck: async () => {},
+    explain: async (error) => error,
+    release: async () => {
+      for (const name of tables) lease.dropTable(name)
+    },
   }
 }
 
@@ -111,28 +90,23 @@ function scanOf({ fieldTypes, seriesIndex }: DatabaseRuntime, request: RelationR
   }
 }
 
-/** Takes a connection of DuckDB only while it has rows, and not while it waits for ClickHouse. */
-async function copyRows(parts: CopyParts, request: RelationRequest, scan: PointScan, table: string): Promise<Copy> {
-  const { duckdb, runtime, pause } = parts
-  const types = ['unsigned' as const, 'time' as const, ...request.fields.map(({ type }) => type)]
+async function copyRows(parts: CopyParts, request: RelationRequest, scan: PointScan): Promise<Copy> {
   const copy = { rowCount: 0, series: new Set<number>(), lastNs: 0n }
-  for await (const { rowCount, series, timestamps, columns } of parts.scan(scan)) {
-    request.checkRowCount((copy.rowCount += rowCount))
-    const ids = idsOf(series, runtime.seriesTable, copy.series)
-    copy.lastNs = timestamps[rowCount - 1]
-    const all = [
-      { type: 'unsigned' as const, values: ids, validity: null },
-      { type: 'time' as const, values: timestamps, validity: null },
-      ...columns,
-    ]
-    await duckdb.append(table, types, pause, async (appender) => {
-      for (let start = 0; start < rowCount; start += VECTOR_ROWS) {
-        const slices = all.map((column) => ({ column, start }))
-        await appender.append(slices, Math.min(VECTOR_ROWS, rowCount - start))
-      }
-    })
+  async function* readChunks(): AsyncGenerator<ColumnChunk> {
+    for await (const { rowCount, series, timestamps, columns } of parts.scan(scan)) {
+      request.checkRowCount((copy.rowCount += rowCount))
+      copy.lastNs = timestamps[rowCount - 1]
+      const keys = [
+        { type: 'unsigned', values: idsOf(series, parts.runtime.seriesTable, copy.series), validity: null },
+        { type: 'time', values: timestamps, validity: null },
+      ] as const
+      yield { rowCount, columns: [...keys, ...columns] }
+      await parts.pause()
+    }
   }
-  return copy
+  const fields = request.fields.map(({ type }, i) => ({ name: `f${i}`, type }))
+  const table = await request.lease.createTable([...KEY_COLUMNS, ...fields], readChunks())
+  return { table, ...copy }
 }
 
 /** Also adds the series to `seen`. The rows of a series mostly follow each other. */

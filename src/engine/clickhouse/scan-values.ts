@@ -65,7 +65,7 @@ function isCopy({ wantsEveryPoint, rowLimitPerGroup }: PointScan): boolean {
   return wantsEveryPoint === true && rowLimitPerGroup === 0
 }
 
-/** No operator computes with the rows of a copy. Its blocks are large, because each is a transaction of DuckDB. */
+/** No operator computes with the rows of a copy. Its blocks are large, because each is a message to a SQL process. */
 function blockSizeOf(request: PointScan): Settings {
   const { fields, outputFieldCount } = request
   // A join of values ends its blocks by their rows alone, however long the strings are.

@@ -1,4 +1,4 @@
-/** Appends columns to a table of DuckDB, in one transaction. */
+/** Appends columns to a table of DuckDB. */
 
 import type { DuckDBConnection } from '@duckdb/node-api'
 import type { ColumnType } from '../domain/columns/column.js'
@@ -12,6 +12,7 @@ const PART_COLUMNS_MAX = 256
 interface Appending {
   readonly connection: DuckDBConnection
   readonly slots: CallSlots
+  readonly isOneTransaction: boolean
   readonly pause: () => Promise<void>
   readonly work: (appender: ColumnAppender) => Promise<void>
 }
@@ -22,10 +23,10 @@ interface TablePart {
 }
 
 export async function appendRows(appending: Appending, whole: TablePart): Promise<void> {
-  await run(appending, 'BEGIN')
+  if (appending.isOneTransaction) await run(appending, 'BEGIN')
   if (whole.types.length <= PART_COLUMNS_MAX) await appendTo(appending, [whole])
   else await appendInParts(appending, whole)
-  await run(appending, 'COMMIT')
+  if (appending.isOneTransaction) await run(appending, 'COMMIT')
 }
 
 function run({ connection, slots }: Appending, sql: string): Promise<unknown> {

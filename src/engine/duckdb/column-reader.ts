@@ -61,46 +61,56 @@ export class ColumnReader {
       case 'boolean':
         return { type, validity, values: new Uint8Array(copyBuffer(bytes)) }
       case 'string':
-        return { type, validity, values: this.#readStrings(vector, bytes, validity, rowCount) }
+        return { type, validity, values: this.#readStrings(vector, bytes, validity, 0, rowCount) }
     }
   }
 
   /**
-   * Copies the values of one vector into an array of the same type with enough room. Strings are pushed, and other
-   * values are stored from `at` on. Returns the bitmap of the values.
+   * Copies the rows `[from, to)` of one vector into an array of the same type with enough room. Strings are pushed, and other
+   * values are stored from `at` on. Returns the bitmap of the whole vector.
    */
-  readInto(chunk: DuckDBDataChunk, index: number, values: CollectedValues, at: number): Uint32Array | null {
+  readInto(
+    chunk: DuckDBDataChunk,
+    index: number,
+    values: CollectedValues,
+    at: number,
+    from = 0,
+    to = chunk.rowCount,
+  ): Uint32Array | null {
     const rowCount = chunk.rowCount
     const vector = duckdbBindings().data_chunk_get_vector(chunk.chunk, index)
     const valueBytes = Array.isArray(values) ? VALUE_BYTES.string : values.BYTES_PER_ELEMENT
     const bytes = duckdbBindings().vector_get_data(vector, rowCount * valueBytes)
     const validity = readValidity(vector, rowCount)
     if (Array.isArray(values)) {
-      for (const text of this.#readStrings(vector, bytes, validity, rowCount)) values.push(text)
+      for (const text of this.#readStrings(vector, bytes, validity, from, to)) values.push(text)
     } else {
-      new Uint8Array(values.buffer, values.byteOffset).set(bytes, at * valueBytes)
+      new Uint8Array(values.buffer, values.byteOffset).set(
+        bytes.subarray(from * valueBytes, to * valueBytes),
+        at * valueBytes,
+      )
     }
     return validity
   }
 
-  #readStrings(vector: Vector, bytes: Uint8Array, validity: Uint32Array | null, rowCount: number): string[] {
+  #readStrings(vector: Vector, bytes: Uint8Array, validity: Uint32Array | null, from: number, to: number): string[] {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-    const values = new Array<string>(rowCount)
+    const values = new Array<string>(to - from)
     let decodedRow = -1
-    for (let row = 0; row < rowCount; row++) {
+    for (let row = from; row < to; row++) {
       if (validity !== null && (validity[row >>> 5] & (1 << (row & 31))) === 0) {
-        values[row] = ''
+        values[row - from] = ''
         continue
       }
       const at = row * 16
       // Tags come in runs, and comparing is much faster than decoding.
       if (decodedRow >= 0 && isSameString(view, at, decodedRow * 16)) {
-        values[row] = values[decodedRow]
+        values[row - from] = values[decodedRow - from]
         continue
       }
       decodedRow = row
       const length = view.getUint32(at, true)
-      values[row] = this.#decoder.decode(
+      values[row - from] = this.#decoder.decode(
         length <= INLINE_STRING_BYTES_MAX
           ? bytes.subarray(at + 4, at + 4 + length)
           : (duckdbBindings().vector_get_string_data(vector, row) as Uint8Array),
@@ -110,15 +120,13 @@ export class ColumnReader {
   }
 }
 
-/** The bytes of the strings of one vector, which it does not read. */
-export function stringBytesOf(chunk: DuckDBDataChunk, index: number): number {
+/** Adds the length of each string of one vector to its row, without reading the strings. */
+export function addStringBytes(chunk: DuckDBDataChunk, index: number, bytesByRow: Float64Array): void {
   const { rowCount } = chunk
   const vector = duckdbBindings().data_chunk_get_vector(chunk.chunk, index)
   const words = new Uint32Array(copyBuffer(duckdbBindings().vector_get_data(vector, rowCount * VALUE_BYTES.string)))
   const validity = readValidity(vector, rowCount)
-  let byteCount = 0
-  for (let row = 0; row < rowCount; row++) if (isValid(validity, row)) byteCount += words[4 * row]
-  return byteCount
+  for (let row = 0; row < rowCount; row++) if (isValid(validity, row)) bytesByRow[row] += words[4 * row]
 }
 
 function isSameString(view: DataView, at: number, otherAt: number): boolean {

@@ -5,6 +5,7 @@
  */
 
 import { createRequire } from 'node:module'
+import type { DuckDBInstance } from '@duckdb/node-api'
 import { requireProcessor } from './require-processor.js'
 
 const require = createRequire(import.meta.url)
@@ -18,6 +19,12 @@ export function duckdbLibrary(): typeof import('@duckdb/node-api') {
     library = require('@duckdb/node-api') as typeof import('@duckdb/node-api')
   }
   return library
+}
+
+/** Creates an instance in memory. `threads` alone would leave it a second pool for reads, with four threads for each core. */
+export function createDuckdb(threadCount: number, settings: Record<string, string> = {}): Promise<DuckDBInstance> {
+  const threads = String(threadCount)
+  return duckdbLibrary().DuckDBInstance.create(':memory:', { threads, async_threads: threads, ...settings })
 }
 
 /** The lower layer of the library, which gives access to vectors as bytes. */

@@ -20,7 +20,7 @@ import { CallSlots } from './call-slots.js'
 import type { ColumnAppender } from './column-appender.js'
 import type { ColumnCollector } from './column-collector.js'
 import { type ColumnChunk, ColumnReader } from './column-reader.js'
-import { duckdbLibrary } from './duckdb-library.js'
+import { createDuckdb, duckdbLibrary } from './duckdb-library.js'
 import { literalPath } from './literal-path.js'
 import { quoteString } from './quote-sql.js'
 
@@ -224,15 +224,18 @@ export class Duckdb {
   /**
    * Gives `work` an appender to the table. The appender calls `pause` every few milliseconds. Afterwards, queries see
    * the rows. All rows are one transaction. Otherwise each flush of the appender would copy its rows once more to
-   * commit them, on the event loop.
+   * commit them, on the event loop. For few rows that takes less time than BEGIN and COMMIT.
    */
   async append(
     table: string,
     types: readonly ColumnType[],
     pause: () => Promise<void>,
     work: (appender: ColumnAppender) => Promise<void>,
+    { isOneTransaction = true } = {},
   ): Promise<void> {
-    await this.#use((connection) => appendRows({ connection, slots: this.#slots, pause, work }, { table, types }))
+    await this.#use((connection) =>
+      appendRows({ connection, slots: this.#slots, pause, work, isOneTransaction }, { table, types }),
+    )
   }
 
   /** Like `append`, but to a new table. The table exists with all its rows, or not at all. The caller drops it. */
@@ -255,7 +258,7 @@ export class Duckdb {
   /** A drop needs some KiB itself. While other statements hold all memory, it is repeated in the background. */
   async dropTable(table: string): Promise<void> {
     try {
-      await this.run(`DROP TABLE ${table}`)
+      await this.run(`DROP TABLE IF EXISTS ${table}`)
     } catch (error) {
       if (!isOutOfMemory(error)) throw error
       setTimeout(() => this.dropTable(table).catch(() => {}), DROP_AGAIN_MS).unref()
@@ -378,8 +381,7 @@ async function createInstance(options: DuckdbOptions, memoryMib: number): Promis
     "SET allowed_configs = ['TimeZone', 'max_streaming_buffer_size']",
     'SET lock_configuration = true',
   ]
-  const instance = await duckdbLibrary().DuckDBInstance.create(':memory:', {
-    threads: String(options.threads),
+  const instance = await createDuckdb(options.threads, {
     disable_database_invalidation: String(options.runsUserSql === true),
   })
   try {

@@ -10,8 +10,11 @@ const NEEDED_FLAGS = ['avx2', 'bmi2']
 /** Throws `unsupported`. Only Linux on x64 has the line `flags`, so other systems pass. */
 export function requireProcessor(cpuInfo = existsSync(CPU_INFO) ? readFileSync(CPU_INFO, 'latin1') : ''): void {
   const flags = /^flags\s*:(.*)/m.exec(cpuInfo)?.[1].split(' ')
-  if (flags === undefined || NEEDED_FLAGS.every((flag) => flags.includes(flag))) return
-  throw new HyperbyteError('unsupported', 'DuckDB needs a processor with AVX2 and BMI2, and this one lacks them', {
+  if (flags !== undefined && !NEEDED_FLAGS.every((flag) => flags.includes(flag))) throw oldProcessorError()
+}
+
+export function oldProcessorError(): HyperbyteError {
+  return new HyperbyteError('unsupported', 'DuckDB needs a processor with AVX2 and BMI2, and this one lacks them', {
     hint: 'in a virtual machine, choose the processor type host or x86-64-v3; otherwise use another machine',
   })
 }

@@ -1,10 +1,10 @@
-import { duckdbLibrary } from './duckdb-library.js'
+import { createDuckdb } from './duckdb-library.js'
 
 /**
  * Makes the allocators of the process return their free pages to the system. glibc keeps every page below its highest allocation until
  * `malloc_trim`, which Node never calls. DuckDB calls it, and purges its own jemalloc, whenever an instance closes.
  */
 export async function trimAllocators(): Promise<void> {
-  const instance = await duckdbLibrary().DuckDBInstance.create(':memory:', { threads: '1' })
+  const instance = await createDuckdb(1)
   instance.closeSync()
 }

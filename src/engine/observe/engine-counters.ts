@@ -7,6 +7,7 @@ import type { CounterRow } from '../domain/counter-row.js'
 import type { LateWrites } from '../replica/late-writes.js'
 import type { FluxRunner } from '../requests/flux-runner.js'
 import type { SqlRunner } from '../requests/run-sql.js'
+import type { SqlProcesses } from '../sql-process/sql-processes.js'
 import type { FileState } from '../state/file-state.js'
 import type { Flusher } from '../upkeep/flusher.js'
 import type { Housekeeping } from '../upkeep/housekeeping.js'
@@ -22,6 +23,7 @@ export interface CountingParts {
   readonly rows: { readonly writtenCount: number; readonly rejectedCount: number; readonly parseMs: number }
   readonly lateRows: LateWrites['counts']
   readonly sql: SqlRunner['counts']
+  readonly sqlProcesses: SqlProcesses
   readonly flux: FluxRunner['counts']
 }
 
@@ -59,6 +61,30 @@ export const ENGINE_COUNTERS = {
     metric: 'sql_errors_total',
     text: 'SQL statements that were refused, failed or were killed.',
     read: ({ sql }) => sql.errorCount,
+  },
+  sqlProcessCount: {
+    kind: 'gauge',
+    metric: 'sql_processes',
+    text: 'Child processes that run SQL.',
+    read: ({ sqlProcesses }) => sqlProcesses.count,
+  },
+  sqlProcessBytes: {
+    kind: 'gauge',
+    metric: 'sql_process_memory_bytes',
+    text: 'Memory of the SQL processes, without their program files. The metrics of the server process leave it out.',
+    read: ({ sqlProcesses }) => sqlProcesses.usedBytes,
+  },
+  sqlProcessCpuSeconds: {
+    kind: 'counter',
+    metric: 'sql_process_cpu_seconds_total',
+    text: 'CPU time of the SQL processes.',
+    read: ({ sqlProcesses }) => sqlProcesses.cpuSeconds,
+  },
+  sqlProcessFailureCount: {
+    kind: 'counter',
+    metric: 'sql_process_failures_total',
+    text: 'SQL processes that crashed, or were killed for their memory or for a statement that did not stop.',
+    read: ({ sqlProcesses }) => sqlProcesses.failureCount,
   },
   fluxScriptCount: {
     kind: 'counter',

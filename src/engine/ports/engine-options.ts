@@ -65,6 +65,8 @@ export interface EngineOptions {
   /** Absent: no query is stopped for the memory of the process. */
   readonly systemMemory?: SystemMemory
   readonly duckdbThreads: number
+  /** `LD_LIBRARY_PATH`, the only variable of the environment that a SQL process inherits. */
+  readonly libraryPath?: string | undefined
   /** The disk is stalled while a request to it has taken longer than this; absent or 0: never. */
   readonly writeTimeoutMs?: number
   /** How often the scrub reads all files and compares them with their hashes; absent or 0: never. */

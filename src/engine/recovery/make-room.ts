@@ -10,7 +10,7 @@ import { REFUSAL_TEXTS, refusalOf } from '../disk/disk-refusal.js'
 import { bytesText } from '../domain/collections/bytes-text.js'
 import { COLD_FOLDERS } from '../domain/disk/cold-folders.js'
 import { HyperbyteError } from '../domain/errors.js'
-import { SPILL_FOLDERS } from '../duckdb/spill-folders.js'
+import { removeSpillFolders } from '../duckdb/spill-folders.js'
 import { isNoSpace } from '../leveldb/open-leveldb.js'
 import { readLevelDb, unusedFiles } from '../leveldb/read-leveldb.js'
 import { fileEntryOf, removedFileOf } from '../registry/registry-entry.js'
@@ -47,10 +47,9 @@ function isFull(error: unknown): boolean {
 
 async function removeLeftovers(dataDir: string): Promise<void> {
   const wal = walDirectoryOf(dataDir)
-  const spills = [...Object.values(SPILL_FOLDERS), COLD_FOLDERS.cache, COLD_FOLDERS.copies].map((name) =>
-    path.join(dataDir, name),
-  )
-  for (const folder of [...spills, `${wal}.flushed`]) await rm(folder, { recursive: true, force: true })
+  await removeSpillFolders(dataDir)
+  const copies = [COLD_FOLDERS.cache, COLD_FOLDERS.copies].map((name) => path.join(dataDir, name))
+  for (const folder of [...copies, `${wal}.flushed`]) await rm(folder, { recursive: true, force: true })
   for (const directory of [wal, path.join(dataDir, 'meta')]) {
     for (const name of await unusedFiles(directory)) await rm(path.join(directory, name), { force: true })
   }

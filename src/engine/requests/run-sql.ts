@@ -1,27 +1,26 @@
 /**
- * Runs one SQL statement: parses and checks it, admits it like any query, opens the measurements that it names, puts their rows
+ * Runs one SQL statement: admits it like any query, parses and checks it, opens the measurements that it names, puts their rows
  * into its text, and lets DuckDB run that. No view is stored, because files and memtables change with every flush.
  *
  * The steps are in `sql-query`. `parse-sql.ts` gets DuckDB's own tree, which exists only for SELECT. `read-statement.ts` refuses all
  * that could reach a file, a setting or another table. `find-tables.ts` resolves names among the readable databases.
  * `splice-relations.ts` replaces each measurement by a parameter, and the new text is checked again. `read-bounds.ts` narrows times and
  * series. Then `storage/sql/open-relation.ts` pins the sources, `compile-relation.ts` applies overwrites and deletes, and
- * `duckdb/user-statement.ts` streams the chunks.
+ * `sql-process/sql-lease.ts` streams the chunks. Each call of DuckDB goes to a child process. If that dies, all steps after the
+ * admission may run a second time.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
 import type { SqlChunk, SqlColumn, SqlDescription, SqlParameter } from '../domain/sql-values.js'
 import type { MemoryShare } from '../domain/work/memory-budget.js'
-import {
-  describeColumns,
-  inferParameterTypes,
-  openRows,
-  type StatementRows,
-  type UserStatement,
-} from '../duckdb/user-statement.js'
-import { explainEnd, reasonOfEnd } from '../query/pace.js'
+import { explainEnd, reasonOfEnd, untilEnded } from '../query/pace.js'
+import { bytesOf, type UserStatement } from '../sql-process/messages.js'
+import type { SqlLease, StatementRows } from '../sql-process/sql-lease.js'
+import type { SqlProcesses } from '../sql-process/sql-processes.js'
+import { describeColumns } from '../sql-process/user-statement.js'
 import { adaptText, NUMERIC_MACROS } from '../sql-query/adapt-text.js'
-import { adviceOn, requireListing, type Shortfall } from '../sql-query/behind-rollups.js'
+import { adviceOn, requireListing } from '../sql-query/behind-rollups.js'
+import { checkBoundLength } from '../sql-query/bound-length.js'
 import { mayDeadlock, openBuffered } from '../sql-query/buffer-unions.js'
 import { foldCase } from '../sql-query/column-names.js'
 import { describeTable, requirePolicy, requireTable, tablesOf } from '../sql-query/find-tables.js'
@@ -52,32 +51,32 @@ import { STATISTICS_MACROS, withoutGuards } from '../sql-query/statistics.js'
 import type { TableRef } from '../sql-query/syntax-tree.js'
 import { TIME_MACROS } from '../sql-query/time-macros.js'
 import { type TranslatedRequest, translateRequest } from '../sql-query/translate-request.js'
-import { checkBoundLength, SIZE_MACROS } from '../sql-query/value-sizes.js'
 import type { SliceLocks } from '../state/slice-locks.js'
 import type { OpenRelation } from '../storage/sql/open-relation.js'
 import { type AdmissionParts, type AdmittedQuery, admitQuery } from './admit-query.js'
 
 export interface SqlParts extends AdmissionParts, TableParts {
   readonly locks: SliceLocks
+  readonly processes: SqlProcesses
 }
 
-interface Admitted extends TranslatedRequest, ReadText {
+/** Each SQL process creates these before its first statement. */
+export const SQL_MACROS = [...TIME_MACROS, ...NUMERIC_MACROS, ...STATISTICS_MACROS]
+
+/** An admitted statement that was parsed, and that the user may run. */
+interface Checked extends TranslatedRequest {
   readonly query: AdmittedQuery
-  printText(): string
-  checkPrivileges(): void
-}
-
-interface ReadText {
+  readonly lease: SqlLease
   /** Null unless the statement lists names. */
   readonly listing: TableRef | null
   readonly facts: StatementFacts
+  checkPrivileges(): void
 }
 
 export class SqlRunner implements SqlEngine {
   /** Of runs since the start. Errors include those before admission. */
   readonly counts = { statementCount: 0, errorCount: 0 }
   readonly #parts: SqlParts
-  #macros: Promise<void> | null = null
 
   constructor(parts: SqlParts) {
     this.#parts = parts
@@ -87,33 +86,16 @@ export class SqlRunner implements SqlEngine {
     return tablesOf(this.#parts.catalog, database, authorizer)
   }
 
-  async describe(asked: SqlRequest): Promise<SqlDescription> {
-    const { catalog, duckdb } = this.#parts
-    const admitted = await this.#admit(asked, { hasRead: false })
-    const { request, listing, facts, query } = admitted
+  async describe(request: SqlRequest): Promise<SqlDescription> {
+    const query = await this.#admit(request, { hasRead: false })
+    let checked: Checked | null = null
     try {
-      if (listing !== null) {
-        const columns = await describeColumns(duckdb, compileListing(listing, catalog, request), [], query.ending)
-        return { columns, parameterTypes: request.parameters.map(({ type }) => type ?? 'text') }
-      }
-      const { reading, selects } = await this.#betweenSlices(admitted, async () => {
-        const reading = await this.#readingOf(admitted)
-        return { reading, selects: emptyTables(catalog, reading) }
+      return await this.#parts.processes.withLease(query.ending, async (lease) => {
+        checked = await this.#check(request, query, lease)
+        return await this.#describe(checked).finally(() => lease.release())
       })
-      const text = await this.#splice(reading, Math.max(request.parameters.length, highestParameter(facts)))
-      // DuckDB infers no types behind a table that is a parameter.
-      const inlined = spliceRelations(
-        reading.text,
-        reading.facts,
-        reading.tables,
-        selects.map((select) => `(${select})`),
-      )
-      const parameterTypes = await inferParameterTypes(duckdb, { text: inlined, parameters: request.parameters })
-      const statement = { text: withoutSemicolons(text), parameters: selects.map(asParameter), nowNs: request.nowNs }
-      const columns = await describeColumns(duckdb, statement, parameterTypes, query.ending)
-      return { columns: columns.map(renameColumn), parameterTypes }
     } catch (error) {
-      throw await explain(duckdb.explain(error), admitted, [])
+      throw await explain(error, query, checked, [])
     } finally {
       query.finish()
     }
@@ -122,62 +104,89 @@ export class SqlRunner implements SqlEngine {
   async run(request: SqlRequest): Promise<SqlResult> {
     const countError = (): void => void this.counts.errorCount++
     this.counts.statementCount++
-    const admitted = await this.#admit(request, { hasRead: true }).catch((error) => {
+    const query = await this.#admit(request, { hasRead: true }).catch((error) => {
       countError()
       throw error
     })
-    const memory = this.#parts.resources.memory.of(admitted.query.ending).open()
-    const running = new RunningStatement(admitted, memory, countError)
-    // Each string is in memory twice: decoded, and in the response.
-    const onStrings = (byteCount: number): void => memory.hold(2 * byteCount)
-    await running.start(async (opened) => {
-      // An open relation no longer changes.
-      const statement = await this.#betweenSlices(admitted, () => this.#compile(admitted, opened))
-      const isBuffered = admitted.listing === null && mayDeadlock(admitted.facts.queries, opened.relations)
-      return await (isBuffered ? openBuffered : openRows)(
-        this.#parts.duckdb,
-        { onStrings, ...statement },
-        admitted.query.ending,
-      )
-    })
+    const running = new RunningStatement(query, this.#parts.resources.memory.of(query.ending).open(), countError)
+    await running.start(() =>
+      this.#parts.processes.withLease(query.ending, async (lease) => {
+        const checked = await this.#check(request, query, lease)
+        const opened = await running.beginAttempt(checked, () => printSql(request))
+        // An open relation no longer changes.
+        const statement = await this.#betweenSlices(checked, () => this.#compile(checked, opened))
+        const isBuffered = checked.listing === null && mayDeadlock(checked.facts.queries, opened.relations)
+        return await (isBuffered ? openBuffered(lease, statement) : lease.select(statement))
+      }),
+    )
     return running
   }
 
-  async #admit(request: SqlRequest, { hasRead }: { hasRead: boolean }): Promise<Admitted> {
-    const { catalog, duckdb } = this.#parts
-    let query: AdmittedQuery | undefined
+  /** It comes before the parser, so that the time limit and KILL QUERY apply to that too. */
+  async #admit(request: SqlRequest, { hasRead }: { hasRead: boolean }): Promise<AdmittedQuery> {
     try {
-      await this.#createMacros()
       refuseInfluxql(request.text)
-      let read = request.translate === undefined ? await this.#read(request.text) : null
-      const checkPrivileges = (): void => {
-        request.authorizer?.checkLogin()
-        for (const use of read?.facts.tables ?? []) requirePolicy(catalog, request, use)
-      }
+      const checkPrivileges = (): void => request.authorizer?.checkLogin()
       const printText = (): string => printSql(request)
       const demands = { printText, checkPrivileges, hasRead, hasChange: false, hasCopy: false, needsRows: true }
-      query = await admitQuery(demands, request, this.#parts)
-      const translated = await this.#translate(request, query)
-      read ??= await this.#read(translated.request.text)
-      checkPrivileges()
-      return { ...translated, ...read, printText, checkPrivileges, query }
+      return await admitQuery(demands, request, this.#parts)
     } catch (error) {
-      query?.finish()
       // Too many queries run. Unlike other limits, this one passes.
-      if (
-        query === undefined &&
-        error instanceof HyperbyteError &&
-        error.code === 'limit-exceeded' &&
-        error.cause === undefined
-      ) {
-        throw new SqlError('unavailable', '53400', error.message)
-      }
-      throw toSqlError(duckdb.explain(error))
+      const isBusy = error instanceof HyperbyteError && error.code === 'limit-exceeded'
+      throw isBusy ? new SqlError('unavailable', '53400', error.message) : toSqlError(error)
     }
   }
 
+  /** A table may be missing because this node lacks a new policy or privilege. Then it catches up, and tries again. */
+  async #check(asked: SqlRequest, query: AdmittedQuery, lease: SqlLease): Promise<Checked> {
+    const { agreement, catalog } = this.#parts
+    const check = async (): Promise<Checked> => {
+      const translated = await translateRequest(this.#parts, asked, lease)
+      const { text } = translated.request
+      const root = await parseSql(lease, text)
+      const listing = listingOf(root)
+      const facts = readStatement(listing === null ? root : (listing.query ?? { type: 'SELECT_NODE' }), text)
+      const checkPrivileges = (): void => {
+        asked.authorizer?.checkLogin()
+        for (const use of facts.tables) requirePolicy(catalog, asked, use)
+      }
+      checkPrivileges()
+      return { ...translated, query, lease, listing, facts, checkPrivileges }
+    }
+    return await check().catch(async (error) => {
+      if (agreement === undefined || !(error instanceof SqlError) || error.sqlState !== '42P01') throw error
+      await untilEnded(agreement.catchUp('metadata', 'a check of privileges'), query.ending)
+      return await check()
+    })
+  }
+
+  async #describe(checked: Checked): Promise<SqlDescription> {
+    const { catalog } = this.#parts
+    const { request, listing, facts, lease } = checked
+    if (listing !== null) {
+      const columns = await describeColumns(lease, compileListing(listing, catalog, request), [])
+      return { columns, parameterTypes: request.parameters.map(({ type }) => type ?? 'text') }
+    }
+    const { reading, selects } = await this.#betweenSlices(checked, async () => {
+      const reading = await this.#readingOf(checked)
+      return { reading, selects: emptyTables(catalog, reading) }
+    })
+    const text = await this.#splice(reading, Math.max(request.parameters.length, highestParameter(facts)))
+    // DuckDB infers no types behind a table that is a parameter.
+    const inlined = spliceRelations(
+      reading.text,
+      reading.facts,
+      reading.tables,
+      selects.map((select) => `(${select})`),
+    )
+    const parameterTypes = await lease.inferParameterTypes({ text: inlined, parameters: request.parameters })
+    const statement = { text: withoutSemicolons(text), parameters: selects.map(asParameter), nowNs: request.nowNs }
+    const columns = await describeColumns(lease, statement, parameterTypes)
+    return { columns: columns.map(renameColumn), parameterTypes }
+  }
+
   /** Waits while a repair has locked a slice of one of the tables, whatever its times: the columns are those of all times. */
-  async #betweenSlices<T>({ request, facts, query }: Admitted, work: () => Promise<T>): Promise<T> {
+  async #betweenSlices<T>({ request, facts, query }: Checked, work: () => Promise<T>): Promise<T> {
     const leave = await this.#parts.locks.enter(
       ({ database, measurement }) =>
         facts.tables.some(
@@ -190,40 +199,10 @@ export class SqlRunner implements SqlEngine {
     return await work().finally(leave)
   }
 
-  async #read(text: string): Promise<ReadText> {
-    const root = await parseSql(this.#parts.duckdb, text)
-    const listing = listingOf(root)
-    return { listing, facts: readStatement(listing === null ? root : (listing.query ?? { type: 'SELECT_NODE' }), text) }
-  }
-
-  /** A table may be missing because this node lacks a new policy or privilege. */
-  async #translate(request: SqlRequest, { ending }: AdmittedQuery): Promise<TranslatedRequest> {
-    const { agreement } = this.#parts
-    return await translateRequest(this.#parts, request, ending).catch(async (error) => {
-      if (ending.aborted) throw reasonOfEnd(ending)
-      if (agreement === undefined || !(error instanceof SqlError) || error.sqlState !== '42P01') throw error
-      await agreement.catchUp('metadata', 'a check of privileges')
-      return await translateRequest(this.#parts, request, ending)
-    })
-  }
-
-  #createMacros(): Promise<void> {
-    const create = async (): Promise<void> => {
-      for (const macro of [...TIME_MACROS, ...NUMERIC_MACROS, ...STATISTICS_MACROS, ...SIZE_MACROS])
-        await this.#parts.duckdb.run(macro)
-    }
-    this.#macros ??= create().catch((error) => {
-      // The next statement tries again.
-      this.#macros = null
-      throw error
-    })
-    return this.#macros
-  }
-
-  async #compile(admitted: Admitted, opened: OpenedTables): Promise<UserStatement> {
-    const { request, listing, facts } = admitted
+  async #compile(checked: Checked, opened: OpenedTables): Promise<UserStatement> {
+    const { request, listing, facts } = checked
     const { parameters, nowNs, timeZone } = request
-    const { catalog, duckdb } = this.#parts
+    const { catalog } = this.#parts
     if (listing !== null) return compileListing(listing, catalog, request)
     if (highestParameter(facts) > parameters.length) {
       throw new SqlError('invalid', '42P02', `there is no value for the parameter $${highestParameter(facts)}`)
@@ -236,18 +215,18 @@ export class SqlRunner implements SqlEngine {
       )
     }
     checkBoundLength(facts, parameters)
-    const reading = await this.#readingOf(admitted)
+    const reading = await this.#readingOf(checked)
     const text = await this.#splice(reading, parameters.length)
-    const plan = () => planStatement(duckdb, reading, emptyTables(catalog, reading))
+    const plan = () => planStatement(reading, emptyTables(catalog, reading))
     if (mayForceCast(reading.facts)) refuseForcedCasts(await plan())
     const selects = await openTables(this.#parts, reading, opened)
     if (opened.shortfalls.length > 0) requireListing((await plan()).plan, reading.facts, opened.shortfalls)
-    admitted.checkTypes()
+    checked.checkTypes()
     return { text, parameters: [...parameters, ...selects.map(asParameter)], nowNs, timeZone }
   }
 
-  async #readingOf({ request, facts: written, query }: Admitted): Promise<TableReading> {
-    const { catalog, duckdb } = this.#parts
+  async #readingOf({ request, facts: written, query, lease }: Checked): Promise<TableReading> {
+    const { catalog } = this.#parts
     // The positions in errors are those of the user's text.
     for (const use of written.tables) requireTable(catalog, request, use)
     const text = adaptText(
@@ -255,12 +234,19 @@ export class SqlRunner implements SqlEngine {
       written,
       (use) => describeTable(catalog, requireTable(catalog, request, use)).columns,
     )
-    const facts = text === request.text ? written : readStatement(await parseSql(duckdb, text), text)
-    return { request, text, facts, query, tables: facts.tables.map((use) => requireTable(catalog, request, use)) }
+    const facts = text === request.text ? written : readStatement(await parseSql(lease, text), text)
+    return {
+      request,
+      text,
+      facts,
+      query,
+      lease,
+      tables: facts.tables.map((use) => requireTable(catalog, request, use)),
+    }
   }
 
   /** Returns the text with a parameter for each table. They follow the user's `ownCount` parameters. */
-  async #splice({ text: adapted, facts, tables }: TableReading, ownCount: number): Promise<string> {
+  async #splice({ text: adapted, facts, tables, lease }: TableReading, ownCount: number): Promise<string> {
     if (tables.length === 0) return adapted
     const text = spliceRelations(
       adapted,
@@ -268,19 +254,21 @@ export class SqlRunner implements SqlEngine {
       tables,
       tables.map((_, i) => `query($${ownCount + i + 1})`),
     )
-    checkSpliced(await parseSql(this.#parts.duckdb, text), text, ownCount, tables.length)
+    checkSpliced(await parseSql(lease, text), text, ownCount, tables.length)
     return text
   }
 }
 
-/** Holds the relations and the place among the running queries until the statement ends, however it ends. */
+/** Holds the relations and the place among the running queries until the statement ends, however it ends. Its signal releases the lease. */
 class RunningStatement implements SqlResult {
   columns: readonly SqlColumn[] = []
   warnings: SqlResult['warnings'] = []
-  readonly #admitted: Admitted
+  readonly #query: AdmittedQuery
   readonly #memory: MemoryShare
-  readonly #relations: OpenRelation[] = []
-  readonly #record: (isFailed: boolean) => void
+  readonly #onError: () => void
+  #statement: Checked | null = null
+  #opened: OpenedTables = { relations: [], shortfalls: [] }
+  #record: ((isFailed: boolean) => void) | undefined
   #rows: StatementRows | null = null
   #ended: Promise<void> | null = null
   #isClosed = false
@@ -288,36 +276,42 @@ class RunningStatement implements SqlResult {
   /** The check of the files; null if DuckDB has read since. */
   #checked: Promise<void> | null = null
 
-  constructor(admitted: Admitted, memory: MemoryShare, onError: () => void) {
+  constructor(query: AdmittedQuery, memory: MemoryShare, onError: () => void) {
+    this.#query = query
     this.#memory = memory
-    this.#admitted = admitted
-    const record = admitted.query.measure(admitted.printText)
-    this.#record = (isFailed) => {
-      record(isFailed)
-      if (isFailed) onError()
-    }
+    this.#onError = onError
   }
 
-  async start(open: (opened: OpenedTables) => Promise<StatementRows>): Promise<void> {
-    const { ending, warnings } = this.#admitted.query
-    const shortfalls: Shortfall[] = []
+  async start(open: () => Promise<StatementRows>): Promise<void> {
+    const { ending, warnings } = this.#query
     try {
-      this.#rows = await open({ relations: this.#relations, shortfalls })
+      this.#rows = await open()
       if (ending.aborted) throw reasonOfEnd(ending)
     } catch (error) {
       throw await this.#fail(error)
     }
     this.columns = this.#rows.columns.map(renameColumn)
-    const notices = new Set(shortfalls.map(({ rollup }) => adviceOn(rollup)))
+    const notices = new Set(this.#opened.shortfalls.map(({ rollup }) => adviceOn(rollup)))
     this.warnings = [...warnings, ...Array.from(notices, (text) => ({ level: 'warning' as const, text }))]
     // A client that has stopped reading may never ask again.
     ending.addEventListener('abort', () => void this.#end(!this.#isClosed))
   }
 
+  /** Releases the tables of an attempt whose process has died, and returns the place for those of this one. */
+  async beginAttempt(statement: Checked, printText: () => string): Promise<OpenedTables> {
+    for (const relation of this.#opened.relations) await relation.release()
+    this.#query.progress.readRowCount = 0
+    this.#statement = statement
+    this.#record ??= this.#query.measure(printText)
+    return (this.#opened = { relations: [], shortfalls: [] })
+  }
+
   async next(): Promise<SqlChunk | null> {
-    const { ending, progress } = this.#admitted.query
+    const { ending, progress } = this.#query
     try {
       const chunk = this.#ended === null ? ((await this.#rows?.next()) ?? null) : null
+      // Each string is in memory twice: decoded, and in the response.
+      if (chunk !== null && this.#ended === null) this.#memory.hold(2 * bytesOf(chunk, 0))
       this.#checked = null
       // Most statements have read all their input before their first row.
       if (chunk === null || !this.#hasAnswered) await this.#recheck()
@@ -335,7 +329,7 @@ class RunningStatement implements SqlResult {
 
   checkPrivileges(): void {
     try {
-      this.#admitted.checkPrivileges()
+      this.#statement!.checkPrivileges()
     } catch (error) {
       throw toSqlError(error)
     }
@@ -351,34 +345,34 @@ class RunningStatement implements SqlResult {
 
   close(): Promise<void> {
     this.#isClosed = true
-    this.#admitted.query.ending.abort(new HyperbyteError('query-interrupted', 'query interrupted'))
+    this.#query.ending.abort(new HyperbyteError('query-interrupted', 'query interrupted'))
     return this.#end(false)
   }
 
   #recheck(): Promise<void> {
     this.#checked ??= (async () => {
-      for (const relation of this.#relations) if (this.#ended === null) await relation.recheck()
+      for (const relation of this.#opened.relations) if (this.#ended === null) await relation.recheck()
     })()
     return this.#checked
   }
 
   async #fail(cause: unknown): Promise<SqlError> {
-    const error = await explain(cause, this.#admitted, this.#ended === null ? this.#relations : [])
+    const error = await explain(cause, this.#query, this.#statement, this.#ended === null ? this.#opened.relations : [])
     // `next` throws it again.
-    this.#admitted.query.ending.abort(error)
+    this.#query.ending.abort(error)
     await this.#end(true)
     return error
   }
 
   #end(isFailed: boolean): Promise<void> {
     this.#ended ??= (async () => {
-      await this.#rows?.close()
       this.#memory.release()
       // A file that is removed during its check would count as missing.
       await this.#checked?.catch(() => {})
-      for (const relation of this.#relations) await relation.release()
-      this.#record(isFailed)
-      this.#admitted.query.finish()
+      for (const relation of this.#opened.relations) await relation.release()
+      this.#record?.(isFailed)
+      if (isFailed) this.#onError()
+      this.#query.finish()
     })()
     return this.#ended
   }
@@ -386,7 +380,8 @@ class RunningStatement implements SqlResult {
 
 async function explain(
   cause: unknown,
-  { request, facts, query }: Admitted,
+  query: AdmittedQuery,
+  statement: Checked | null,
   relations: readonly OpenRelation[],
 ): Promise<SqlError> {
   // DuckDB knows only that it was interrupted; the signal knows why.
@@ -394,10 +389,10 @@ async function explain(
   let error = cause
   for (const relation of relations) error = await relation.explain(error)
   return toSqlError(error, (name) => {
-    const node = facts.columnRefs.find(
+    const node = statement?.facts.columnRefs.find(
       ({ column_names: names = [] }) => foldCase(names.at(-1) ?? '') === foldCase(name),
     )
-    return node === undefined ? null : positionOf(request.text, node)
+    return node === undefined ? null : positionOf(statement!.request.text, node)
   })
 }
 

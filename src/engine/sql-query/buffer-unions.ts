@@ -9,9 +9,9 @@
  */
 
 import type { SqlColumn } from '../domain/sql-values.js'
-import type { EndSignal } from '../domain/work/ending.js'
-import type { Duckdb } from '../duckdb/duckdb.js'
-import { describeColumns, openRows, type StatementRows, type UserStatement } from '../duckdb/user-statement.js'
+import type { UserStatement } from '../sql-process/messages.js'
+import type { SqlLease, StatementRows } from '../sql-process/sql-lease.js'
+import { describeColumns } from '../sql-process/user-statement.js'
 import type { OpenRelation } from '../storage/sql/open-relation.js'
 import { withoutSemicolons } from './lex-sql.js'
 import type { QueryNode } from './syntax-tree.js'
@@ -29,15 +29,11 @@ export function mayDeadlock(queries: readonly QueryNode[], relations: readonly O
   )
 }
 
-/** As `openRows`, but collects all rows first. */
-export async function openBuffered(
-  duckdb: Duckdb,
-  statement: UserStatement,
-  signal: EndSignal,
-): Promise<StatementRows> {
+/** As `SqlLease.select`, but collects all rows first. */
+export async function openBuffered(lease: SqlLease, statement: UserStatement): Promise<StatementRows> {
   const text = withoutSemicolons(statement.text)
   // DuckDB renames the columns of a subquery that have the same name.
-  const named = await describeColumns(duckdb, { ...statement, text }, [], signal)
-  const rows = await openRows(duckdb, { ...statement, text: `SELECT * FROM (${text}) LIMIT 100%` }, signal)
+  const named = await describeColumns(lease, { ...statement, text }, [])
+  const rows = await lease.select({ ...statement, text: `SELECT * FROM (${text}) LIMIT 100%` })
   return { ...rows, columns: rows.columns.map(({ type }, i): SqlColumn => ({ name: named[i].name, type })) }
 }

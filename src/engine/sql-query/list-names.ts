@@ -2,8 +2,8 @@
 
 import { quoteIdentifier } from '../duckdb/quote-sql.js'
 import { SQL_TYPE } from '../duckdb/sql-type.js'
-import type { UserStatement } from '../duckdb/user-statement.js'
 import type { Catalog } from '../query/catalog.js'
+import type { UserStatement } from '../sql-process/messages.js'
 import { columnsOf, findPolicy, measurementsIn, readableDatabases, requireTable } from './find-tables.js'
 import { nameOf } from './parse-sql.js'
 import { SqlError, type SqlRequest } from './sql.js'

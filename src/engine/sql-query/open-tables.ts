@@ -4,14 +4,14 @@ import { HyperbyteError } from '../domain/errors.js'
 import type { TableName } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
-import type { Duckdb } from '../duckdb/duckdb.js'
-import { readStrings } from '../duckdb/user-statement.js'
 import type { Catalog } from '../query/catalog.js'
 import { Pace, type QueryResources } from '../query/pace.js'
 import { chooseRollup } from '../query/rollups/choose-rollup.js'
 import { bucketsBeforeSeam, tableIn } from '../query/rollups/rollup.js'
 import type { RunningQuery } from '../query/running-queries.js'
 import type { TableColumn } from '../registry/column-list.js'
+import type { SqlLease } from '../sql-process/sql-lease.js'
+import { readStrings } from '../sql-process/user-statement.js'
 import type { OpenRelation, RelationRequest } from '../storage/sql/open-relation.js'
 import { findExpired, listsTags, type Shortfall } from './behind-rollups.js'
 import { foldCase } from './column-names.js'
@@ -24,7 +24,6 @@ import type { SqlRequest } from './sql.js'
 
 export interface TableParts {
   readonly catalog: Catalog
-  readonly duckdb: Duckdb
   readonly resources: QueryResources
   readonly openRelation: (request: RelationRequest, signal: EndSignal) => Promise<OpenRelation>
 }
@@ -36,6 +35,7 @@ export interface TableReading {
   readonly facts: StatementFacts
   /** In the order of `facts.tables`. */
   readonly tables: readonly TableName[]
+  readonly lease: SqlLease
   readonly query: Pick<RunningQuery, 'ending' | 'progress'>
 }
 
@@ -48,9 +48,9 @@ export interface OpenedTables {
 /** Returns a SELECT for each table. Adds each relation to `opened` at once, so that the caller can release it after an error. */
 export async function openTables(parts: TableParts, reading: TableReading, opened: OpenedTables): Promise<string[]> {
   const { catalog, resources } = parts
-  const { request, facts, tables, query } = reading
+  const { request, facts, tables, lease, query } = reading
   const { maxSelectSeries, maxSelectPoint } = request.limits
-  const ranges = await evaluateRanges(parts.duckdb, reading)
+  const ranges = await evaluateRanges(reading)
   const pace = new Pace({ signal: query.ending, pointCountMax: 0, progress: query.progress, resources })
   const selects: string[] = []
   for (const [i, table] of tables.entries()) {
@@ -72,12 +72,15 @@ export async function openTables(parts: TableParts, reading: TableReading, opene
       end: demand.end,
       isEnough: (part: OpenRelation) => {
         checkRowCount(part.estimatedRowCount)
-        return meetsDemand(parts.duckdb, compileTable(part, columns, facts), demand, reading)
+        return meetsDemand(compileTable(part, columns, facts), demand, reading)
       },
     }
     const range = needsNoRows(facts.tables[i], request.parameters) ? { startNs: 0n, endNs: 0n } : ranges[i]
     const open = async (rows: Pick<RelationRequest, 'table' | 'range' | 'search'>): Promise<string> => {
-      const relation = await parts.openRelation({ ...rows, series, fields, tagKeys, checkRowCount }, query.ending)
+      const relation = await parts.openRelation(
+        { ...rows, lease, series, fields, tagKeys, checkRowCount },
+        query.ending,
+      )
       opened.relations.push(relation)
       // DuckDB does not tell how many rows it reads.
       checkRowCount(relation.estimatedRowCount)
@@ -96,7 +99,7 @@ export async function openTables(parts: TableParts, reading: TableReading, opene
       continue
     }
     const recent = `SELECT * FROM (${selects[i]}) WHERE epoch_us(time) >= ${rollup.seamNs / 1000n}`
-    const isWhole = demand?.end === 'newest' && (await meetsDemand(parts.duckdb, recent, demand, reading))
+    const isWhole = demand?.end === 'newest' && (await meetsDemand(recent, demand, reading))
     if (!isWhole) opened.shortfalls.push({ use: facts.tables[i], rollup, fields: fields.map(({ column }) => column) })
   }
   return selects
@@ -115,17 +118,14 @@ function neededColumns(catalog: Catalog, table: TableName, use: TableUse, facts:
   return words === null ? columns : columns.filter(({ column }) => words.has(foldCase(column)))
 }
 
-async function evaluateRanges(duckdb: Duckdb, { request, facts, query }: TableReading): Promise<TimeRange[]> {
+async function evaluateRanges({ request, facts, lease }: TableReading): Promise<TimeRange[]> {
   const { parameters, nowNs, timeZone } = request
   const bounds = facts.tables.map((use) => timeBoundsOf(use, parameters))
   const open = bounds.flat().filter(({ micros }) => micros === null)
   if (open.length === 0) return bounds.map(rangeOf)
   // The statement itself has the same expression, and reports its error.
-  const values = await readStrings(
-    duckdb,
-    { text: compileBounds(open), parameters, nowNs, timeZone },
-    query.ending,
-  ).catch(() => [])
+  const values = await readStrings(lease, { text: compileBounds(open), parameters, nowNs, timeZone }).catch(() => [])
+  lease.check()
   const found = new Map(values.map(([text], i) => [open[i], text === '' ? null : BigInt(text)]))
   return bounds.map((own) =>
     rangeOf(own.map((bound) => ({ ...bound, micros: bound.micros ?? found.get(bound) ?? null }))),
@@ -133,17 +133,15 @@ async function evaluateRanges(duckdb: Duckdb, { request, facts, query }: TableRe
 }
 
 async function meetsDemand(
-  duckdb: Duckdb,
   select: string,
   { rowCount, condition }: RowDemand,
-  { request: { parameters, nowNs, timeZone }, query }: TableReading,
+  { request: { parameters, nowNs, timeZone }, lease }: TableReading,
 ): Promise<boolean> {
   const text = `SELECT count(*)::VARCHAR FROM (SELECT 1 FROM (${select}) WHERE ${condition} LIMIT ${rowCount})`
   // The condition may name an alias or a column of an outer query. The statement itself reports any other error.
-  return await readStrings(duckdb, { text, parameters, nowNs, timeZone }, query.ending).then(
-    ([[count]]) => Number(count) === rowCount,
-    () => false,
-  )
+  const counts = await readStrings(lease, { text, parameters, nowNs, timeZone }).catch(() => [[]])
+  lease.check()
+  return Number(counts[0][0]) === rowCount
 }
 
 function checkLimit(name: string, count: number, countMax: number): void {

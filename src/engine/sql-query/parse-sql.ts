@@ -3,7 +3,8 @@
  * statement that writes in its WITH, which read-statement.ts refuses.
  */
 
-import type { Duckdb } from '../duckdb/duckdb.js'
+import type { SqlLease } from '../sql-process/sql-lease.js'
+import { readStrings } from '../sql-process/user-statement.js'
 import { lexSql } from './lex-sql.js'
 import { readTree } from './read-tree.js'
 import { SqlError } from './sql.js'
@@ -24,16 +25,14 @@ interface Parsed {
 
 const SERIALIZE = 'SELECT json_serialize_sql(?::VARCHAR, skip_null := true, skip_empty := true)::VARCHAR'
 
-export async function parseSql(duckdb: Duckdb, text: string): Promise<QueryNode> {
+export async function parseSql(lease: SqlLease, text: string): Promise<QueryNode> {
   if (Buffer.byteLength(text) > TEXT_BYTES_MAX) {
     throw new SqlError('invalid', '54000', `the statement is longer than ${TEXT_BYTES_MAX / 1024} KiB`)
   }
   // DuckDB would ignore the rest.
   if (text.includes('\0')) throw new SqlError('invalid', '22021', 'the statement contains a NUL character')
   if (text.length > BRACKET_DEPTH_MAX) checkBrackets(text)
-  let json = ''
-  for await (const { columns } of duckdb.stream(SERIALIZE, [text], ['string'], null))
-    json = columns[0].values[0] as string
+  const [[json]] = await readStrings(lease, { text: SERIALIZE, parameters: [{ type: 'text', text }] })
   const { statements = [], ...error } = readTree(json) as Parsed
   if (error.error_type === 'not implemented') throw refusalOf(text)
   if (error.error_message !== undefined) {

@@ -1,8 +1,7 @@
 /** Asks DuckDB for the plan of a statement before its optimizer, without running it. */
 
 import type { SqlParameter } from '../domain/sql-values.js'
-import type { Duckdb } from '../duckdb/duckdb.js'
-import { literalOf, readStrings } from '../duckdb/user-statement.js'
+import { literalOf, readStrings } from '../sql-process/user-statement.js'
 import type { TableReading } from './open-tables.js'
 import { readTree } from './read-tree.js'
 import { spliceRelations } from './splice-relations.js'
@@ -21,8 +20,7 @@ const GROWTH_MAX = 2 ** 25
 
 /** `selects` stand for the tables. */
 export async function planStatement(
-  duckdb: Duckdb,
-  { request, text, facts, tables, query }: TableReading,
+  { request, text, facts, tables, lease }: TableReading,
   selects: readonly string[],
 ): Promise<PlannedStatement> {
   const editor = new TokenEditor(text, GROWTH_MAX)
@@ -30,7 +28,7 @@ export async function planStatement(
   const relations = selects.map((select) => `(${select})`)
   const parameters = [{ type: 'text', text: spliceRelations(text, facts, tables, relations, editor) }] as const
   const statement = { text: SERIALIZE, parameters, nowNs: request.nowNs }
-  const [[plan], [syntax]] = await readStrings(duckdb, statement, query.ending)
+  const [[plan], [syntax]] = await readStrings(lease, statement)
   return { plan: readTree(plan) as PlannedStatement['plan'], syntax: readTree(syntax) }
 }
 

@@ -7,7 +7,7 @@
  */
 
 import { pushAll } from '../domain/collections/push-all.js'
-import { OWN_TABLE_PREFIX } from '../storage/sql/open-relation.js'
+import { OWN_TABLE_PREFIX } from '../sql-process/sql-lease.js'
 import { isAllowedFunction } from './allowed-functions.js'
 import { foldCase } from './column-names.js'
 import { nameOf, positionOf, readOnly } from './parse-sql.js'

@@ -1,20 +1,16 @@
 /** Gives every failure of a statement PostgreSQL's SQLSTATE, and a message without the text that we have put into the statement. */
 
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
+import { BystanderError } from '../sql-process/sql-process.js'
 import { SqlError } from './sql.js'
 
-const FAILED_CHECK = /^Conversion Error: Could not convert string 'SQLSTATE (0A000|22003|54000): (.*)' to BOOL/
+const FAILED_CHECK = /^Conversion Error: Could not convert string 'SQLSTATE (0A000|22003): (.*)' to BOOL/
 
 /**
  * SQL that gives `result`, or fails with `message` if `condition` holds. It fails by a cast, because `error()` counts as a side effect,
  * and DuckDB lets nothing refer to the alias of such an expression.
  */
-export function checkedSql(
-  condition: string,
-  sqlState: '0A000' | '22003' | '54000',
-  message: string,
-  result: string,
-): string {
+export function checkedSql(condition: string, sqlState: '0A000' | '22003', message: string, result: string): string {
   const verdict = `CASE WHEN ${condition} THEN 'SQLSTATE ${sqlState}: ' || ${message} ELSE 'true' END`
   return `CASE WHEN (${verdict})::BOOLEAN THEN ${result} END`
 }
@@ -85,6 +81,7 @@ export function refuseInfluxql(text: string): void {
 /** `positionOfColumn` finds a column that the statement names. */
 export function toSqlError(cause: unknown, positionOfColumn: (name: string) => number | null = () => null): SqlError {
   if (cause instanceof SqlError) return cause
+  if (cause instanceof BystanderError) return new SqlError(cause.code, '40001', cause.message, { cause })
   if (cause instanceof HyperbyteError) {
     const isMemory = cause.code === 'limit-exceeded' && cause.cause !== undefined
     return new SqlError(cause.code, isMemory ? '53200' : (STATE_OF_CODE[cause.code] ?? 'XX000'), cause.message, {

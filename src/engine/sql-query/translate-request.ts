@@ -4,8 +4,8 @@
  */
 
 import type { TableName } from '../domain/table-name.js'
-import type { EndSignal } from '../domain/work/ending.js'
-import { readStrings } from '../duckdb/user-statement.js'
+import type { SqlLease } from '../sql-process/sql-lease.js'
+import { readStrings } from '../sql-process/user-statement.js'
 import { describeTable, requireTable } from './find-tables.js'
 import type { TableParts } from './open-tables.js'
 import { parseSql } from './parse-sql.js'
@@ -20,9 +20,9 @@ export interface TranslatedRequest {
 }
 
 export async function translateRequest(
-  { catalog, duckdb }: TableParts,
+  { catalog }: TableParts,
   request: SqlRequest,
-  signal: EndSignal,
+  lease: SqlLease,
 ): Promise<TranslatedRequest> {
   const seen = new Map<string, { name: TableName; table: ReturnType<SqlNames['table']> }>()
   const names: SqlNames = {
@@ -36,13 +36,13 @@ export async function translateRequest(
     },
     describe: async (select) => {
       try {
-        const { tables } = readStatement(await parseSql(duckdb, select), select)
+        const { tables } = readStatement(await parseSql(lease, select), select)
         if (tables.length > 0) throw new SqlError('unsupported', '0A000', 'a table is not supported here')
         const statement = { text: `DESCRIBE ${select}`, parameters: [], nowNs: request.nowNs }
-        const [columnNames, types] = await readStrings(duckdb, statement, signal)
+        const [columnNames, types] = await readStrings(lease, statement)
         return columnNames.map((name, i) => ({ name, type: types[i] }))
       } catch (error) {
-        throw toSqlError(duckdb.explain(error))
+        throw toSqlError(error)
       }
     },
   }

@@ -1,29 +1,33 @@
-/** Checks native modules and the address to listen on. */
+/** Checks native modules, the child process for SQL, and the address to listen on. */
 
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { HttpClient } from '../../client/http-client.js'
-import { duckdbLibrary, HyperbyteError } from '../../engine/index.js'
+import { duckdbLibrary, HyperbyteError, trySqlProcess } from '../../engine/index.js'
 import { type Finding, fail, ok, warn } from './finding.js'
 
 export async function checkNativeModules(): Promise<Finding> {
   try {
     await import('level')
-    const { DuckDBInstance, version } = duckdbLibrary()
-    const instance = await DuckDBInstance.create(':memory:')
-    try {
-      const connection = await instance.connect()
-      await connection.run('SELECT 1')
-      connection.closeSync()
-    } finally {
-      instance.closeSync()
-    }
-    return ok('native modules', `DuckDB ${version()} and LevelDB load`)
+    return ok('native modules', `DuckDB ${duckdbLibrary().version()} and LevelDB load`)
   } catch (error) {
-    const reason = (error as Error).message.split('\n')[0]
-    const hint = error instanceof HyperbyteError ? error.hint : undefined
-    return fail('native modules', reason, hint ?? 'install again on this machine: npm install -g hyperbyte')
+    return failure('native modules', error, 'install again on this machine: npm install -g hyperbyte')
   }
+}
+
+export async function checkSqlProcess(dataDir: string): Promise<Finding> {
+  try {
+    const libraryPath = process.env['LD_LIBRARY_PATH']
+    const usedBytes = await trySqlProcess({ dataDir, libraryPath, monotonicMs: () => performance.now() })
+    return ok('SQL process', `starts, and takes ${Math.round(usedBytes / 2 ** 20)} MiB while it is idle`)
+  } catch (error) {
+    return failure('SQL process', error, 'allow this user to start another process of Node.js')
+  }
+}
+
+function failure(check: string, error: unknown, usualHint: string): Finding {
+  const hint = error instanceof HyperbyteError ? error.hint : null
+  return fail(check, (error as Error).message.split('\n')[0], hint ?? usualHint)
 }
 
 export interface Address {

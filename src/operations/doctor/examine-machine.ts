@@ -11,7 +11,7 @@ import {
   readClockFacts,
   readIfThere,
 } from './check-process.js'
-import { type Address, checkNativeModules, checkPort } from './check-surroundings.js'
+import { type Address, checkNativeModules, checkPort, checkSqlProcess } from './check-surroundings.js'
 import type { Finding } from './finding.js'
 
 export interface MachineUnderTest {
@@ -36,6 +36,7 @@ export async function examineMachine(machine: MachineUnderTest): Promise<Finding
     checkFreeSpace(dataDir),
     checkSync(dataDir, () => performance.now()),
     await checkNativeModules(),
+    await checkSqlProcess(dataDir),
     await checkPort(address, isSecure),
   ]
 }

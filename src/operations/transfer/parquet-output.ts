@@ -10,7 +10,7 @@ import type { DuckDBAppender, DuckDBConnection, DuckDBInstance } from '@duckdb/n
 import { ClientError } from '../../client/client-error.js'
 import { FileDraft } from '../../engine/client.js'
 import {
-  duckdbLibrary,
+  createDuckdb,
   type FieldType,
   isValid,
   makeDirectorySync,
@@ -57,7 +57,7 @@ export class ParquetOutput {
   static async open(options: ParquetOutputOptions): Promise<ParquetOutput> {
     const { path, tempDir, tagKeys, fields } = options
     makeDirectorySync(dirname(path))
-    const instance = await duckdbLibrary().DuckDBInstance.create(':memory:', { threads: '2' })
+    const instance = await createDuckdb(2)
     const connection = await instance.connect()
     const output = new ParquetOutput(options, instance, connection)
     for (const setting of [

@@ -105,6 +105,12 @@ function latencies({ boundsSeconds, counts }: HistogramSample): string[] {
   return [`p50 ${at(0.5)}`, `p90 ${at(0.9)}`, `p99 ${at(0.99)}`, `p99.9 ${at(0.999)}`, 'since the start']
 }
 
+function sqlLines({ sqlProcessCount, sqlProcessBytes, sqlProcessFailureCount }: NodeSample): string[] {
+  if (sqlProcessCount + sqlProcessFailureCount === 0) return []
+  const memory = `${formatBytes(sqlProcessBytes)} of the rss`
+  return [row('SQL process', `${sqlProcessCount} running`, memory, `${sqlProcessFailureCount} failed`)]
+}
+
 function storeLines(node: NodeSample, store: string | null): string[] {
   const { disk } = node
   return [
@@ -115,6 +121,7 @@ function storeLines(node: NodeSample, store: string | null): string[] {
       `outside ${formatBytes(node.externalBytes)}`,
       `columns ${formatBytes(node.columnCacheBytes)}`,
     ),
+    ...sqlLines(node),
     row(
       'event loop',
       `p99 ${formatLatency(node.eventLoopDelaySeconds)} late`,

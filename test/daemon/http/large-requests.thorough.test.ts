@@ -82,21 +82,7 @@ test('a point with too many tags or fields is refused', async () => {
 })
 
 test.each([
-  "repeat('x', 30000000) FROM range(8)",
-  "repeat('xy', 40000 + range) FROM range(8)",
-  "lpad('x', 30000000, 'y')",
-  "rpad('x', 30000000, 'y')",
-  "bitstring('1', 300000000)",
-  'list_resize([1], 30000000)',
-  'range(30000000)',
-  'generate_series(30000000, 0, -1)',
-  "generate_series(timestamp '2000-01-01', timestamp '2001-01-01', interval '1 second')",
-])('SELECT %s fails before it makes the value', async (text) => {
-  expect(await post('/sql?db=db', `SELECT ${text}`)).toMatch(/^400 .*would make a value that is longer.*54000/)
-})
-
-test.each([
-  ["length(repeat('ab', 32768))", 65_536],
+  ["length(repeat('ab', 500000))", 1_000_000],
   ["lpad('7', 3, '0')", '007'],
   ["len(generate_series(timestamp '2000-01-01', timestamp '2000-01-02', '1 second'))", 86_401],
   ['len(range(5, 1, -2))', 2],
@@ -106,10 +92,8 @@ test.each([
   expect(results[0].series[0].values).toEqual([[value]])
 })
 
-test('the strings of a result count against the memory of queries', async () => {
-  expect(await post('/sql?db=db', "SELECT repeat('x', 10000) FROM range(2048)")).toMatch(
-    /needs more memory than is left/,
-  )
-  expect(await post('/sql?db=db', "SELECT repeat('x', 10000) FROM range(20)")).toMatch(/^200 /)
+test('the strings of a result count against the memory of queries, a megabyte or a row at a time', async () => {
+  expect(await post('/sql?db=db', "SELECT repeat('x', 20000000)")).toMatch(/needs more memory than is left/)
+  expect(await post('/sql?db=db', "SELECT repeat('x', 10000) FROM range(2048)")).toMatch(/^200 /)
   expect(db.engine.queryMemory.heldBytes).toBe(0)
 })

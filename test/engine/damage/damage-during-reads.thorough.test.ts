@@ -6,6 +6,7 @@ import path from 'node:path'
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { sqlEventsOf } from '../../../src/daemon/http/sql-events.js'
 import { Duckdb } from '../../../src/engine/duckdb/duckdb.js'
+import { SqlLease } from '../../../src/engine/sql-process/sql-lease.js'
 import { openTestPostgres } from '../../daemon/postgres/open-test-postgres.js'
 import { BY_SQL, type TestEngine } from '../open-test-engine.js'
 import { askSql, readRows, sqlRequestOf } from '../sql-query/ask-sql.js'
@@ -40,14 +41,23 @@ function flipBit(file: string): () => void {
 /** Damages the largest file of a folder just before the first statement that matches. Returns a function that undoes it. */
 function damageAt(statement: RegExp, tiered: Tiered, folder: string, damage = flipBit): () => void {
   const { chunks } = Duckdb.prototype
+  const { select } = SqlLease.prototype
   let undo = (): void => expect.unreachable('no statement has matched')
-  const spy = vi.spyOn(Duckdb.prototype, 'chunks').mockImplementation(function (this: Duckdb, sql, ...more) {
-    if (statement.test(sql)) {
-      spy.mockRestore()
-      undo = damage(largestIn(tiered, folder))
-    }
-    return chunks.call(this, sql, ...more)
-  })
+  const look = (sql: string): void => {
+    if (!statement.test(sql)) return
+    for (const spy of spies) spy.mockRestore()
+    undo = damage(largestIn(tiered, folder))
+  }
+  const spies = [
+    vi.spyOn(Duckdb.prototype, 'chunks').mockImplementation(function (this: Duckdb, sql, ...more) {
+      look(sql)
+      return chunks.call(this, sql, ...more)
+    }),
+    vi.spyOn(SqlLease.prototype, 'select').mockImplementation(function (this: SqlLease, asked) {
+      look(asked.text)
+      return select.call(this, asked)
+    }),
+  ]
   return () => undo()
 }
 

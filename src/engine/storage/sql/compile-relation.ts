@@ -17,6 +17,7 @@ import {
   estimateDirtyRows,
   estimateRows,
   type FileSource,
+  type MemtableSource,
   repeatingSpans,
   type Source,
   type SourceSet,
@@ -61,13 +62,14 @@ const NO_TAGS: RelationTags = { keys: [], dictionary: '' }
 /**
  * `seriesPredicate` is SQL about `_series`, or ''. `set` must have sources.
  * `mayStream`: the rows may reach the result without a sort. Then the reduction must not be a branch of the UNION, see buffer-unions.ts.
+ * `tableOf` names the table of DuckDB that has the rows of a memtable part.
  */
 export function compileRelation(
   set: SourceSet,
   fields: readonly RelationField[],
   range: TimeRange,
   seriesPredicate: string,
-  { tags = NO_TAGS, mayStream = false } = {},
+  { tags = NO_TAGS, mayStream = false, tableOf = ({ staged }: MemtableSource): string => staged.name } = {},
 ): string {
   const select = ({ members, columns, join }: Branch, conditions: readonly string[], extra = ''): string => {
     const sources = members.map(({ source }) => source)
@@ -79,7 +81,7 @@ export function compileRelation(
       ...conditions,
     ]
     const where = predicates.length === 0 ? '' : ` WHERE ${predicates.join(' AND ')}`
-    return `SELECT _series, "time"${columns}${extra} FROM ${fromClause(sources)}${join}${where}`
+    return `SELECT _series, "time"${columns}${extra} FROM ${fromClause(sources, tableOf)}${join}${where}`
   }
   const placed = set.sources.map((source, index) => ({ source, index }))
   const branches = makeBranches(placed, fields, tags)
@@ -152,9 +154,9 @@ function ofOwnSource(values: readonly (string | number)[]): string {
   return values.length === 1 ? `${values[0]}` : `[${values.join(', ')}][${FILE_INDEX}::BIGINT + 1]`
 }
 
-function fromClause(sources: readonly Source[]): string {
+function fromClause(sources: readonly Source[], tableOf: (source: MemtableSource) => string): string {
   const [first] = sources
-  if (first.kind === 'memtable') return first.staged.name
+  if (first.kind === 'memtable') return tableOf(first)
   return readParquetSql((sources as readonly FileSource[]).map(({ path }) => path))
 }
 

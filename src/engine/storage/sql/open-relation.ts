@@ -1,22 +1,22 @@
 /**
- * Makes the rows of a table readable for a user's SQL: stages the memtables, gives their series a dictionary of tags, and compiles
+ * Makes the rows of a table readable for a user's SQL: copies those in memory into its process, gives their series a dictionary of tags, and compiles
  * the relation. The SQL is valid until the relation is released.
  */
 
 import type { TableName } from '../../domain/table-name.js'
 import type { TimeRange } from '../../domain/time-range.js'
-import { writeSeriesDictionary } from '../../parquet/write-series-dictionary.js'
+import type { SqlLease } from '../../sql-process/sql-lease.js'
 import type { TimeEnd } from '../cold/growing-ranges.js'
-import { estimateRows, type MemtableSource, type SourceSet, spanOf } from '../source-set.js'
+import { estimateRows, type Source, type SourceSet, spanOf } from '../source-set.js'
 import type { StorageParts } from '../storage-parts.js'
 import type { RelationField } from './compile-field.js'
 import { compileRelation } from './compile-relation.js'
+import { copyMemtable, type MemtableCopy } from './copy-memtable.js'
 import { IN_LIST_MAX } from './series-selection.js'
-
-/** Begins the name of each table that storage makes in DuckDB. Users' statements may not give such a name to a CTE. */
-export const OWN_TABLE_PREFIX = '_hyperbyte_'
+import { writeSeriesDictionary } from './write-series-dictionary.js'
 
 export interface RelationRequest {
+  readonly lease: SqlLease
   readonly table: TableName
   readonly range: TimeRange
   /** Ordinals of the series that are needed; null = all. The relation may have other series too. */
@@ -58,37 +58,42 @@ export async function keepIfEnough(relation: OpenRelation, isEnough: () => Promi
 
 /** Takes over `acquired`, also when it throws. */
 export async function openRelation(
-  { options, nextTableName }: StorageParts,
+  { options }: StorageParts,
   acquired: { readonly set: SourceSet; recheck(): Promise<void>; release(): void },
-  { table, range, series, fields, tagKeys }: RelationRequest,
+  request: RelationRequest,
   pause: () => Promise<void>,
 ): Promise<OpenRelation> {
+  const { lease, table, range, series, fields, tagKeys } = request
   const { set } = acquired
-  const { duckdb } = options
-  const memtables = set.sources.filter((source) => source.kind === 'memtable')
+  const copies: MemtableCopy[] = []
   let dictionary = ''
   let dictionaryRowCount = 0
   const release = async (): Promise<void> => {
     acquired.release()
-    // It fails only while DuckDB closes.
-    if (dictionary !== '') await duckdb.dropTable(dictionary).catch(() => {})
+    for (const name of [dictionary, ...copies.map((copy) => copy.table)]) lease.dropTable(name)
   }
   try {
     let sql: string | null = null
     if (set.sources.length > 0 && series?.length !== 0) {
       const seriesTable = options.seriesTableOf(table.database)
-      for (const { staged, rowCount } of memtables) await staged.stage(rowCount)
-      if (memtables.length > 0 && tagKeys.length > 0) {
-        const name = nextTableName()
-        const inMemory = seriesIn(memtables, series)
-        await writeSeriesDictionary(duckdb, name, inMemory, tagKeys, seriesTable, pause)
+      const sources: Source[] = []
+      for (const source of set.sources) {
+        if (source.kind === 'memtable') copies.push(await copyMemtable(source, request, seriesTable, pause))
+        sources.push(source.kind === 'memtable' ? copies.at(-1)!.source : source)
+      }
+      if (copies.length > 0 && tagKeys.length > 0) {
+        const inMemory = copies.length === 1 ? copies[0].series : [...new Set(copies.flatMap((copy) => copy.series))]
+        dictionary = await writeSeriesDictionary(lease, inMemory, tagKeys, seriesTable, pause)
         dictionaryRowCount = inMemory.length
-        dictionary = name
       }
       const isFew = series !== null && series.length <= IN_LIST_MAX
       const predicate = isFew ? `_series IN (${Array.from(series, (each) => seriesTable.idOf(each)).join(', ')})` : ''
       const checked = fields.map((field) => ({ isChecked: true, ...field }))
-      sql = compileRelation(set, checked, range, predicate, { tags: { keys: tagKeys, dictionary }, mayStream: true })
+      sql = compileRelation({ ...set, sources }, checked, range, predicate, {
+        tags: { keys: tagKeys, dictionary },
+        mayStream: true,
+        tableOf: (source) => copies.find((copy) => copy.source === source)!.table,
+      })
     }
     const share = series ? series.length / Math.max(1, options.seriesCountOf(table.database, table.measurement)) : 1
     return {
@@ -106,16 +111,6 @@ export async function openRelation(
     }
   } catch (error) {
     await release()
-    throw duckdb.explain(error)
+    throw error
   }
-}
-
-function seriesIn(memtables: readonly MemtableSource[], wanted: Uint32Array | null): number[] {
-  const isIn = (series: number, some: readonly MemtableSource[]): boolean =>
-    some.some(({ rows }) => rows.newestRowOf(series) >= 0)
-  if (wanted !== null) return [...wanted].filter((series) => isIn(series, memtables))
-  return memtables.flatMap(({ rows }, i) => {
-    const earlier = memtables.slice(0, i)
-    return rows.series().filter((series) => !isIn(series, earlier))
-  })
 }

@@ -1,7 +1,7 @@
 /** Lends a thread of writer-thread.ts to one flush or merge at a time. Idle threads end when no work has begun for a while. */
 
-import { statSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
+import { watchProgram } from '../../domain/work/watch-program.js'
 import type { RowChunk } from './row-keys.js'
 import type { WriterAnswer, WriterMessage, WriterTask } from './writer-thread.js'
 
@@ -15,7 +15,6 @@ export interface ThreadWatch {
 }
 
 const PROGRAM = new URL('./writer-thread.js', import.meta.url)
-const PROGRAM_TIME_MS = programTimeMs()
 const WATCH_MS = 20
 const IDLE_MS = 10_000
 /** The thread makes large buffers and few objects. V8 frees young buffers when they take twice this memory. */
@@ -25,9 +24,7 @@ const YOUNG_MIB = 6
 const IDLE: Record<WriteKind, WriterThread[]> = { flush: [], merge: [] }
 
 /** False in the TypeScript sources, and when an upgrade has replaced the program under a running server. */
-export function canLeaseThread(): boolean {
-  return PROGRAM_TIME_MS !== undefined && programTimeMs() === PROGRAM_TIME_MS
-}
+export const canLeaseThread = watchProgram(PROGRAM)
 
 /** `work` must wait for the results of its tasks, unless it fails. When this rejects, the thread has ended. */
 export async function leaseThread<T>(watch: ThreadWatch, work: (thread: WriterThread) => Promise<T>): Promise<T> {
@@ -43,10 +40,6 @@ export async function leaseThread<T>(watch: ThreadWatch, work: (thread: WriterTh
     await thread.end()
     throw error
   }
-}
-
-function programTimeMs(): number | undefined {
-  return statSync(PROGRAM, { throwIfNoEntry: false })?.mtimeMs
 }
 
 export class WriterThread {

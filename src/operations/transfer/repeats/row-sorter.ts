@@ -1,7 +1,7 @@
 /** Sorts the rows of an import by series and time. A DuckDB of its own holds them, and spills to `tempDir`. */
 
 import type { DuckDBAppender, DuckDBBlobValue, DuckDBConnection, DuckDBInstance } from '@duckdb/node-api'
-import { duckdbLibrary, quoteString } from '../../../engine/index.js'
+import { createDuckdb, quoteString } from '../../../engine/index.js'
 import type { Cell } from '../table/cell.js'
 import { isNoValue, KIND, kindOf, readFloat } from '../table/values/read-number.js'
 
@@ -46,7 +46,7 @@ export class RowSorter {
   }
 
   static async open(tempDir: string): Promise<RowSorter> {
-    const instance = await duckdbLibrary().DuckDBInstance.create(':memory:', { threads: '1' })
+    const instance = await createDuckdb(1)
     const connection = await instance.connect()
     await connection.run(`SET memory_limit = '256MiB'`)
     // Two instances of DuckDB must not share a folder, because they give their files the same names.

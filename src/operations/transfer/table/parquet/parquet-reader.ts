@@ -1,7 +1,7 @@
 /** A DuckDB for one Parquet file, which may access no other file. It opens when it is used, also after `close`. */
 
 import type { DuckDBConnection, DuckDBDataChunk, DuckDBInstance, DuckDBResultReader } from '@duckdb/node-api'
-import { duckdbLibrary, literalPath, quoteString, readParquetSql } from '../../../../engine/index.js'
+import { createDuckdb, literalPath, quoteString, readParquetSql } from '../../../../engine/index.js'
 import { type FineColumn, loadFineTimes } from './fine-times.js'
 
 export interface ParquetReaderOptions {
@@ -64,7 +64,7 @@ async function openInstance({ path, memoryBytesMax, tempDir }: ParquetReaderOpti
   // Of two rows for one point the later one in the file wins, so rows have to come in the order of the file. A join
   // keeps that order only with one thread. One thread is faster than the target anyway: 1.25 M rows of 20 columns take
   // 0.2 s.
-  const instance = await duckdbLibrary().DuckDBInstance.create(':memory:', { threads: '1' })
+  const instance = await createDuckdb(1)
   try {
     const connection = await instance.connect()
     for (const setting of [

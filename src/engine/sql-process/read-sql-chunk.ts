@@ -11,7 +11,9 @@ import type {
 } from '@duckdb/node-api'
 import { setValid, validityWordCount } from '../domain/columns/column.js'
 import type { SqlChunk, SqlType, SqlValues, SqlVector } from '../domain/sql-values.js'
-import { type CollectedValues, ColumnReader } from './column-reader.js'
+import { addStringBytes, type CollectedValues, ColumnReader } from '../duckdb/column-reader.js'
+import { sliceValidity } from '../query/operators/column-slice.js'
+import { MESSAGE_BYTES } from './messages.js'
 
 /** DuckDB's type that has the values of each of ours. */
 export const DUCKDB_TYPE = {
@@ -122,18 +124,26 @@ export function sqlTypeOf(duckdbType: string): SqlType {
 
 const READER = new ColumnReader([])
 
-export function readSqlChunk(chunk: DuckDBDataChunk, duckdbTypes: readonly string[]): SqlChunk {
-  const { rowCount } = chunk
-  const columns = duckdbTypes.map((duckdbType, index) => {
-    const { type, convert } = conversionOf(duckdbType)
-    const values = NEW_VALUES[type](rowCount)
-    const validity =
-      convert === undefined
-        ? READER.readInto(chunk, index, values as CollectedValues, 0)
-        : convertValues(chunk.getColumnValues(index), convert, values as unknown[])
-    return { type, values, validity } as SqlVector
-  })
-  return { rowCount, columns }
+/** Cuts a chunk with long strings into several, and decodes each only when it is asked for. */
+export function* readSqlChunks(chunk: DuckDBDataChunk, duckdbTypes: readonly string[]): Generator<SqlChunk> {
+  const bytesByRow = new Float64Array(chunk.rowCount)
+  for (const [index, type] of duckdbTypes.entries()) if (type === 'VARCHAR') addStringBytes(chunk, index, bytesByRow)
+  for (let from = 0, to = 0; from < bytesByRow.length; from = to) {
+    for (let byteCount = 0; to < bytesByRow.length && byteCount < MESSAGE_BYTES; to++) byteCount += bytesByRow[to]
+    yield { rowCount: to - from, columns: duckdbTypes.map((type, index) => readVector(chunk, index, type, from, to)) }
+  }
+}
+
+function readVector(chunk: DuckDBDataChunk, index: number, duckdbType: string, from: number, to: number): SqlVector {
+  const { type, convert } = conversionOf(duckdbType)
+  const values = NEW_VALUES[type](to - from)
+  if (convert === undefined) {
+    const validity = READER.readInto(chunk, index, values as CollectedValues, 0, from, to)
+    return { type, values, validity: sliceValidity(validity, from, to) } as SqlVector
+  }
+  const vector = chunk.getColumnVector(index)
+  const items = Array.from({ length: to - from }, (_, row) => vector.getItem(from + row))
+  return { type, values, validity: convertValues(items, convert, values as unknown[]) } as SqlVector
 }
 
 function convertValues(from: readonly DuckDBValue[], convert: (value: never) => unknown, to: unknown[]): Uint32Array {

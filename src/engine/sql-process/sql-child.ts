@@ -1,0 +1,149 @@
+/** The program of a SQL process: one DuckDB, and the requests of messages.ts. It knows no catalog, user or list of files. */
+
+import { closeSync, fstatSync, readdirSync, writeFileSync } from 'node:fs'
+import { constants } from 'node:os'
+import { HyperbyteError } from '../domain/errors.js'
+import { Ending } from '../domain/work/ending.js'
+import { type ColumnAppender, VECTOR_ROWS } from '../duckdb/column-appender.js'
+import { Duckdb } from '../duckdb/duckdb.js'
+import { SQL_TYPE } from '../duckdb/sql-type.js'
+import { type Answer, bytesOf, MESSAGE_BYTES, type Request, type TablePart, type Usage, type Work } from './messages.js'
+import { inferParameterTypes, selectChunks } from './run-statement.js'
+
+const PR_SET_PDEATHSIG = 1
+const USAGE_MS = 100
+
+interface Running {
+  readonly ending: Ending
+  /** The bytes of the chunks that the server has not read yet. */
+  unreadBytes: number
+  nextPart?: TablePart | undefined
+  wake(): void
+}
+
+const running = new Map<number, Running>()
+const opened = Promise.withResolvers<Duckdb>()
+let isUsageDue = false
+
+// Ctrl-C and systemd signal all processes of the server, which first lets its statements end.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {})
+// `process.exit` would wait for a thread that DuckDB never gives back.
+process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))
+process.on('message', receive)
+if (process.platform === 'linux') prepareOnLinux()
+
+function prepareOnLinux(): void {
+  // The kernel sends this signal when the server dies, also while DuckDB blocks the event loop.
+  const prctl = { arguments: ['i32', 'u64'], return: 'i32' } as const
+  const libc = process.getBuiltinModule('node:ffi')?.dlopen(null, { prctl })
+  libc?.functions.prctl(PR_SET_PDEATHSIG, BigInt(constants.signals.SIGKILL))
+  // LevelDB opens its files without O_CLOEXEC. Once they are deleted, an inherited descriptor would keep their space.
+  attempt(() => {
+    const inherited = readdirSync('/proc/self/fd').map(Number)
+    for (const fd of inherited) attempt(() => fd > 2 && fstatSync(fd).isFile() && closeSync(fd))
+  })
+  // If the machine runs out of memory, the kernel kills this process first.
+  attempt(() => writeFileSync('/proc/self/oom_score_adj', '1000'))
+}
+
+/** For precautions that a sandbox may forbid. SQL works without them. */
+function attempt(precaution: () => unknown): void {
+  try {
+    precaution()
+  } catch {}
+}
+
+function receive(request: Request): void {
+  const { id } = request
+  if (request.kind === 'more' || request.kind === 'rows' || request.kind === 'cancel') {
+    const call = running.get(id)
+    if (call === undefined) return
+    if (request.kind === 'more') call.unreadBytes -= request.byteCount
+    else if (request.kind === 'rows') call.nextPart = request.part
+    else call.ending.abort(new HyperbyteError('query-interrupted', 'query interrupted'))
+    call.wake()
+    return
+  }
+  running.set(id, { ending: new Ending(), unreadBytes: 0, wake: () => {} })
+  if (!isUsageDue) setTimeout(sendUsage, USAGE_MS)
+  isUsageDue = true
+  void perform(id, request)
+    .catch((error) => ({
+      error: { message: error.message, code: error instanceof HyperbyteError ? error.code : null },
+    }))
+    .then((last) => {
+      running.delete(id)
+      send({ id, isLast: true, ...last })
+    })
+}
+
+async function perform(id: number, work: Work): Promise<Partial<Answer>> {
+  if (work.kind === 'open') {
+    const duckdb = await Duckdb.open({ ...work.options, tempDir: `${work.options.tempDir}${process.pid}` })
+    for (const macro of work.macros) await duckdb.run(macro)
+    opened.resolve(duckdb)
+    return {}
+  }
+  const duckdb = await opened.promise
+  try {
+    if (work.kind === 'types') return { types: await inferParameterTypes(duckdb, work.statement) }
+    if (work.kind === 'select') return await select(duckdb, id, work)
+    await (work.kind === 'create' ? create(duckdb, id, work) : duckdb.dropTable(work.table))
+    return {}
+  } catch (error) {
+    throw duckdb.explain(error)
+  }
+}
+
+async function select(duckdb: Duckdb, id: number, { statement }: Work & { kind: 'select' }): Promise<Partial<Answer>> {
+  const call = running.get(id)!
+  let columns: Answer['columns']
+  for await (const chunk of selectChunks(duckdb, statement, call.ending, (found) => (columns = found))) {
+    const byteCount = bytesOf(chunk)
+    send({ id, columns, chunk, byteCount })
+    columns = undefined
+    call.unreadBytes += byteCount
+    await waitUntil(call, () => call.unreadBytes < MESSAGE_BYTES)
+  }
+  return { columns }
+}
+
+async function create(duckdb: Duckdb, id: number, { table, part: first }: Work & { kind: 'create' }): Promise<void> {
+  const call = running.get(id)!
+  const declared = table.columns.map(({ name, type }) => `"${name}" ${SQL_TYPE[type]}`)
+  await duckdb.run(`CREATE TABLE ${table.name} (${declared.join(', ')})`)
+  const appendParts = async (appender: ColumnAppender): Promise<void> => {
+    for (let part = first; ; part = call.nextPart!) {
+      call.nextPart = undefined
+      for (const { rowCount, columns } of part.chunks) {
+        for (let start = 0; start < rowCount; start += VECTOR_ROWS) {
+          const slices = columns.map((column) => ({ column, start }))
+          await appender.append(slices, Math.min(VECTOR_ROWS, rowCount - start))
+        }
+      }
+      if (part.isLast) return
+      send({ id })
+      await waitUntil(call, () => call.nextPart !== undefined)
+    }
+  }
+  const types = table.columns.map(({ type }) => type)
+  await duckdb.append(table.name, types, async () => {}, appendParts, { isOneTransaction: !first.isLast })
+}
+
+/** Throws when the request is cancelled. */
+async function waitUntil(call: Running, isDue: () => boolean): Promise<void> {
+  while (!isDue() && !call.ending.aborted) await new Promise<void>((resolve) => (call.wake = resolve))
+  if (call.ending.aborted) throw call.ending.reason
+}
+
+function sendUsage(): void {
+  const { user, system } = process.cpuUsage()
+  isUsageDue = running.size > 0
+  if (isUsageDue) setTimeout(sendUsage, USAGE_MS)
+  send({ cpuSeconds: (user + system) / 1e6, rssBytes: process.memoryUsage.rss() })
+}
+
+/** It fails only when the server has gone. */
+function send(message: Answer | Usage): void {
+  process.send!(message, () => {})
+}

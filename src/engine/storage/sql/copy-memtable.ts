@@ -1,0 +1,117 @@
+/** Copies the rows and fields of a memtable part that one statement needs into its SQL process, in the order of their arrival. */
+
+import type { Column } from '../../domain/columns/column.js'
+import { missingColumn } from '../../domain/columns/empty-column.js'
+import { halvesOf } from '../../domain/columns/halves-of.js'
+import { RowList } from '../../domain/points/row-list.js'
+import { isStampField } from '../../domain/stamp-field.js'
+import { isInside, type TimeRange } from '../../domain/time-range.js'
+import { finishWith, type Steps } from '../../domain/work/steps.js'
+import { VECTOR_ROWS } from '../../duckdb/column-appender.js'
+import type { ColumnChunk } from '../../duckdb/column-reader.js'
+import { type MemtableTable, NOTHING_HIDDEN } from '../../memtable/memtable-table.js'
+import type { SeriesTable } from '../../metadata/series/series-table.js'
+import type { SqlLease } from '../../sql-process/sql-lease.js'
+import { findMemtableRows } from '../blocks/read-memtable-series.js'
+import { type MemtableSource, spanOf } from '../source-set.js'
+import type { RelationField } from './compile-field.js'
+
+/** The columns with which each copy of rows begins. */
+export const KEY_COLUMNS = [
+  { name: '_series', type: 'unsigned' },
+  { name: 'time', type: 'time' },
+] as const
+
+const SERIES_PER_STEP = 256
+
+interface CopyRequest {
+  readonly lease: SqlLease
+  readonly range: TimeRange
+  readonly series: Uint32Array | null
+  readonly fields: readonly RelationField[]
+}
+
+export interface MemtableCopy {
+  /** Has the columns `_series`, `time`, `c0`, `c1`, … */
+  readonly table: string
+  /** Describes the table: it has only the copied fields, and no hidden rows. */
+  readonly source: MemtableSource
+  /** Includes each series that has rows there. */
+  readonly series: readonly number[]
+}
+
+export async function copyMemtable(
+  source: MemtableSource,
+  request: CopyRequest,
+  seriesTable: SeriesTable,
+  pause: () => Promise<void>,
+): Promise<MemtableCopy> {
+  const { rows } = source
+  const names = new Set(request.fields.map(({ name }) => name))
+  const copied = [...source.fields.entries()].filter(([, field]) => isStampField(field) || names.has(field.name))
+  const { isWanted, series } = await finishWith(markRows(source, request, seriesTable), pause)
+  async function* readChunks(): AsyncGenerator<ColumnChunk> {
+    for (let row = isWanted.indexOf(1); row >= 0; row = isWanted.indexOf(1, row)) {
+      const list = new RowList(rows.shapes)
+      const [ids, times] = [new BigUint64Array(VECTOR_ROWS), new BigInt64Array(VECTOR_ROWS)]
+      row = listMarked(rows, isWanted, row, list, seriesTable.idHalves(), halvesOf(ids), halvesOf(times))
+      const { rowCount } = list
+      const columns: Column[] = [
+        { type: 'unsigned', values: ids.subarray(0, rowCount), validity: null },
+        { type: 'time', values: times.subarray(0, rowCount), validity: null },
+        ...copied.map(([i, { type }]) => list.read(i) ?? missingColumn(type, rowCount)),
+      ]
+      yield { rowCount, columns }
+      await pause()
+    }
+  }
+  const fields = copied.map(([, field]) => field)
+  const columns = [...KEY_COLUMNS, ...fields.map(({ type }, i) => ({ name: `c${i}`, type }))]
+  const table = await request.lease.createTable(columns, readChunks())
+  return { table, series, source: { ...source, fields, hidden: NOTHING_HIDDEN } }
+}
+
+/** Lists up to a vector of the marked rows from `from` on, with the halves of their ids and times. Returns the row to go on with. */
+function listMarked(
+  rows: MemtableTable,
+  isWanted: Uint8Array,
+  from: number,
+  list: RowList,
+  idsByOrdinal: Uint32Array,
+  ids: Int32Array,
+  times: Int32Array,
+): number {
+  let row = from
+  for (let chunk = rows.chunkOf(row), to = 0; row < isWanted.length && to < ids.length; row++) {
+    if (isWanted[row] === 0) continue
+    if (row >= chunk.firstRow + chunk.rowCount) chunk = rows.chunkOf(row)
+    const at = row - chunk.firstRow
+    list.add(chunk, at, chunk.shapeOfRow[at])
+    for (let half = 0; half < 2; half++, to++) {
+      ids[to] = idsByOrdinal[2 * chunk.series[at] + half]
+      times[to] = chunk.timeHalves[2 * at + half]
+    }
+  }
+  return row
+}
+
+/** Follows the links of each series, so that a short range of a large memtable takes little time. */
+function* markRows(
+  source: MemtableSource,
+  { range, series: wanted }: CopyRequest,
+  seriesTable: SeriesTable,
+): Steps<{ isWanted: Uint8Array; series: number[] }> {
+  const isWanted = new Uint8Array(source.rowCount)
+  const { minNs, maxNs } = spanOf(source)
+  if (wanted === null && source.hidden.length === 0 && isInside(range, minNs) && isInside(range, maxNs)) {
+    return { isWanted: isWanted.fill(1), series: source.rows.series() }
+  }
+  const series: number[] = []
+  for (const [i, each] of (wanted ?? source.rows.series()).entries()) {
+    const { found } = yield* findMemtableRows(source, each, seriesTable.idOf(each), range, Number.POSITIVE_INFINITY)
+    for (const row of found) isWanted[row] = 1
+    if (found.length > 0) series.push(each)
+    if (i % SERIES_PER_STEP === 0 || found.length > SERIES_PER_STEP) yield null
+  }
+  return { isWanted, series }
+}
