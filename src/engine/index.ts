@@ -47,7 +47,7 @@ export {
 } from './domain/disk/private-directory.js'
 export { nameReplacedCopy, REPLACED_DAYS, removeExpiredCopies } from './domain/disk/replaced-copies.js'
 export { SWITCH_RECORD, SWITCH_STAGE } from './domain/disk/switch-names.js'
-export { flushDriveCache, syncPath } from './domain/disk/sync-path.js'
+export { flushDriveCache, syncPath, syncPathSync } from './domain/disk/sync-path.js'
 export { assert, type ErrorCode, HyperbyteError } from './domain/errors.js'
 export type { FieldType } from './domain/field-type.js'
 export { INT64_MAX } from './domain/integer-limits.js'

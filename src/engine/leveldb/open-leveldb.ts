@@ -5,6 +5,7 @@ import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { Level } from 'level'
 import { makeDirectory } from '../domain/disk/make-directory.js'
+import { syncPath } from '../domain/disk/sync-path.js'
 import { type ErrorCode, HyperbyteError } from '../domain/errors.js'
 import { unusedFiles } from './read-leveldb.js'
 
@@ -124,6 +125,8 @@ async function open(directory: string, options: LevelOptions): Promise<LevelStor
   } catch (cause) {
     // Close it first: a deleted file takes disk space as long as it is open.
     await store.close()
+    // LevelDB does not say which call has failed. If it was the sync of the folder, this one throws the reason.
+    if (/invalid argument$/i.test(innermost(cause).message)) await syncPath(directory)
     const error = translateLevelError(cause, `cannot open ${directory}`)
     if (error.code !== 'locked') throw error
     throw lockedError(directory, cause)

@@ -18,6 +18,7 @@ import {
 } from 'node:fs'
 import path from 'node:path'
 import { shell } from '../../engine/client.js'
+import { type HyperbyteError, syncPathSync } from '../../engine/index.js'
 import { nearestDirectory } from '../disk-space.js'
 import { readIfThere } from './check-process.js'
 import { type Finding, fail, ok, warn } from './finding.js'
@@ -159,6 +160,7 @@ export function checkSync(dataDir: string, monotonicMs: () => number): Finding {
   const block = Buffer.alloc(4096, 1)
   const times: number[] = []
   try {
+    syncPathSync(path.dirname(file))
     const handle = openSync(file, 'wx', 0o600)
     try {
       for (let i = 0; i < SYNC_COUNT; i++) {
@@ -172,7 +174,11 @@ export function checkSync(dataDir: string, monotonicMs: () => number): Finding {
       rmSync(file)
     }
   } catch (error) {
-    return fail('disk sync', (error as Error).message, 'see permissions and disk space')
+    return fail(
+      'disk sync',
+      (error as Error).message,
+      (error as HyperbyteError).hint ?? 'see permissions and disk space',
+    )
   }
   const medianMs = times.sort((a, b) => a - b)[SYNC_COUNT >>> 1]
   const text = `${medianMs.toFixed(1)} ms`

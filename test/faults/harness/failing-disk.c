@@ -4,7 +4,7 @@
  *
  *   | rule, text up to a NUL: ERRNO CALLS PART-OF-PATH | at 2048: how many calls have met it, u32 |
  *
- * CALLS is one or more of w (write), s (sync), o (make a file), r (rename). ERRNO 0 is a disk that lies: the call reports success
+ * CALLS is one or more of w (write), s (sync), d (sync a directory), o (make a file), r (rename). ERRNO 0 is a disk that lies: the call reports success
  * and does nothing. ERRNO -1 is a disk that stalls: the call waits until the rule ends.
  */
 
@@ -19,6 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -57,7 +58,9 @@ static int verdict_of_fd(char call, int fd) {
   ssize_t length = readlink(link, path, sizeof path - 1);
   if (length < 0) return -1;
   path[length] = 0;
-  return verdict(call, path);
+  struct stat facts;
+  int judged = call == 's' && fstat(fd, &facts) == 0 && S_ISDIR(facts.st_mode) ? verdict('d', path) : -1;
+  return judged >= 0 ? judged : verdict(call, path);
 }
 
 #define REAL(type, name, ...) \

@@ -10,11 +10,11 @@ const PAGE_BYTES = 4096
 const COUNT_AT = 2048
 
 /** `lies`: it reports success and does nothing. `stalls`: it waits until `mend`. */
-export const ERRNO = { stalls: -1, lies: 0, EIO: 5, ENOSPC: 28, EROFS: 30 } as const
+export const ERRNO = { stalls: -1, lies: 0, EIO: 5, EINVAL: 22, ENOSPC: 28, EROFS: 30 } as const
 
 export interface DiskRule {
   readonly error: keyof typeof ERRNO
-  readonly calls: readonly ('write' | 'sync' | 'open' | 'rename')[]
+  readonly calls: readonly ('write' | 'sync' | 'directory-sync' | 'open' | 'rename')[]
   /** Files whose path has this in it. */
   readonly part: string
 }

@@ -104,6 +104,6 @@ function ifSupported(run: () => void): void {
 
 /** Only root may give a file away, exFAT has no modes, and some network shares cannot sync a folder. */
 function ignoreUnsupported(error: unknown): void {
-  if (!['EPERM', 'EACCES', 'EINVAL', 'ENOTSUP', 'ENOSYS'].includes((error as NodeJS.ErrnoException).code ?? ''))
-    throw error
+  const { code = '' } = ((error as Error).cause ?? error) as NodeJS.ErrnoException
+  if (!['EPERM', 'EACCES', 'EINVAL', 'ENOTSUP', 'ENOSYS'].includes(code)) throw error
 }

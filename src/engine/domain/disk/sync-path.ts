@@ -1,5 +1,6 @@
 import { closeSync, fsyncSync, openSync, statSync } from 'node:fs'
 import { open, stat } from 'node:fs/promises'
+import { HyperbyteError } from '../errors.js'
 
 /**
  * Syncs a file's content, or the names in a directory, to disk, so that they survive a power loss. Windows syncs only a file that is
@@ -11,6 +12,8 @@ export async function syncPath(path: string): Promise<void> {
   const handle = await open(path, isWindows ? 'r+' : 'r')
   try {
     await handle.sync()
+  } catch (error) {
+    throw explain(error, path)
   } finally {
     await handle.close()
   }
@@ -22,9 +25,20 @@ export function syncPathSync(path: string): void {
   const descriptor = openSync(path, isWindows ? 'r+' : 'r')
   try {
     fsyncSync(descriptor)
+  } catch (error) {
+    throw explain(error, path)
   } finally {
     closeSync(descriptor)
   }
+}
+
+function explain(cause: unknown, path: string): unknown {
+  if ((cause as NodeJS.ErrnoException).code !== 'EINVAL') return cause
+  const text = `the file system of ${path} cannot sync it, so files could vanish in a power loss`
+  return new HyperbyteError('internal', text, {
+    cause,
+    hint: 'use another file system; some SMB shares sync no folder',
+  })
 }
 
 /**
