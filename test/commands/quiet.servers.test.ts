@@ -75,13 +75,21 @@ test('a prune warns when it removes nothing for lack of --yes', async () => {
   expect(await quietly(BackupPrune, '--keep-last', '1', '--yes')).toMatchObject(SILENT)
 })
 
-test('copy and verify fail on a repository without sets', async () => {
-  const copy = () => quietly(BackupCopy, '--to', at('far'))
+test('copy refuses a place whose copy has gone, and copy and verify fail on a repository without sets', async () => {
+  const copy = (...more: string[]) => quietly(BackupCopy, '--to', at('far'), ...more)
   await backup()
   expect(await copy()).toMatchObject(SILENT)
   await backup()
   expect([await copy(), await quietly(BackupVerify)]).toMatchObject([SILENT, SILENT])
   rmSync(at('far'), { recursive: true })
+  for (const more of [[], ['--set', 'latest'], ['--dry-run']])
+    await expect(copy(...more)).rejects.toMatchObject({
+      kind: 'conflict',
+      hint: expect.stringContaining('mount its disk'),
+    })
+  expect(existsSync(at('far'))).toBe(false)
+  expect([await copy('--new-repo'), await copy()]).toMatchObject([SILENT, SILENT])
+  for (const lost of ['far', 'repo/copies']) rmSync(at(lost), { recursive: true })
   expect(await copy()).toMatchObject(warned('far had none of the 2 sets'))
   rmSync(at('repo/sets'), { recursive: true })
   const failure = { message: expect.stringContaining('has no sets, so nothing was'), exit: 'missing' }

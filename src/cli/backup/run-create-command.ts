@@ -3,12 +3,12 @@
  * an existing archive, removes old sets by the rules, and writes the metrics file.
  */
 
-import { resolve } from 'node:path'
 import type { BlobStore } from '../../object-store/blob-store.js'
 import { Archive } from '../../operations/backup/archive/archive.js'
 import { extendArchive } from '../../operations/backup/archive/extend-archive.js'
 import { BytePace } from '../../operations/backup/byte-pace.js'
 import { contentOf } from '../../operations/backup/content-of.js'
+import { placeOf } from '../../operations/backup/copy-places.js'
 import type { CreateOptions, CreateOutcome } from '../../operations/backup/create-backup.js'
 import { ownerOf } from '../../operations/backup/history.js'
 import { type PruneOutcome, pruneRepository } from '../../operations/backup/prune-repository.js'
@@ -179,10 +179,6 @@ export async function refuseLostRepository(source: BackupSource, { flags, store 
     exit: 'conflict',
     hint: 'mount its disk; to begin a new repository there, run the command once with --new-repo',
   })
-}
-
-function placeOf(repo: string): string {
-  return repo.includes('://') ? repo : resolve(repo)
 }
 
 /** The set is complete by now. When the database cannot store the note (a full disk), only warn. */

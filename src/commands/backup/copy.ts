@@ -17,7 +17,7 @@ export default class BackupCopy extends BaseCommand {
 A copy of an encrypted repository is encrypted too, with a key of its own.
 
 EXIT CODES
-  0 done   4 a repository is unreachable   5 not allowed   6 no such repository or set   7 --to holds something else
+  0 done   4 a repository is unreachable   5 not allowed   6 no such repository or set   7 --to holds something else, or has lost its copy
   8 a set is damaged and was skipped   9 another process uses a repository   11 disk full`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --repo /backup/hb --to s3://bucket/hb',
@@ -54,6 +54,10 @@ EXIT CODES
       helpGroup: 'BEHAVIOUR',
       summary: 'new: read every written blob back and compare it before the set is complete.',
     }),
+    'new-repo': Flags.boolean({
+      helpGroup: 'BEHAVIOUR',
+      summary: 'Begin a new repository, although --repo was copied to the same place before.',
+    }),
     'dry-run': Flags.boolean({
       default: false,
       helpGroup: 'BEHAVIOUR',
@@ -81,6 +85,7 @@ EXIT CODES
             set: flags.set,
             jobCount: flags.jobs,
             waitLockMs: flags['wait-lock'],
+            isNewRepository: flags['new-repo'],
             isDryRun: flags['dry-run'],
             isReadBack: flags.verify === 'new',
             pace: new BytePace({ bytesPerSecond: flags.rate ?? null, progress, signal }),
@@ -95,7 +100,7 @@ EXIT CODES
         this.log(
           `${verb} ${formatCounted(copied.length, 'set')}, ${formatCounted(blobs, 'blob')}, ${formatBytes(bytes)}; ${formatCounted(present.length, 'set')} existed already`,
         )
-      } else if (present.length === 0 && copied.length > 1) {
+      } else if (present.length === 0 && copied.length > 1 && !flags['new-repo']) {
         progress.warn(
           `${flags.to} had none of the ${copied.length} sets; unless it is new, check that its disk is mounted`,
         )

@@ -10,6 +10,8 @@ export interface CopyOptions {
   readonly set: string
   readonly jobCount: number
   readonly waitLockMs: number
+  /** Creates the target, although an earlier copy in that place has gone. */
+  readonly isNewRepository?: boolean
   readonly isDryRun: boolean
   /** Read each written blob again and compare it, before the manifest is written. */
   readonly isReadBack: boolean

@@ -13,6 +13,7 @@ import { refuseEncryption } from './clickhouse-set.js'
 import { contentOf } from './content-of.js'
 import { copyHere } from './copy-here.js'
 import type { CopyOptions } from './copy-options.js'
+import { noteCopy, refuseLostCopy } from './copy-places.js'
 import { blobsOf, type Manifest } from './repository/manifest.js'
 import { Repository } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
@@ -36,6 +37,7 @@ export async function copySets(options: CopyOptions): Promise<CopyOutcome> {
   const { signal } = pace
   for (const store of [from, to]) store.stopOn?.(signal)
   const source = await Repository.open(from)
+  if (!options.isNewRepository) await refuseLostCopy(options)
   const withArchive = async (target: Repository | null, copy: (copying: Copying) => Promise<CopyOutcome>) => {
     const { chains, marks } = options.set === 'all' ? await readTimelines(source) : { chains: [], marks: [] }
     const sets = await copy(new Copying(options, source, target))
@@ -45,6 +47,7 @@ export async function copySets(options: CopyOptions): Promise<CopyOutcome> {
   }
   if (isDryRun) return await withArchive(await Repository.openIfThere(to), (copying) => copying.preview())
   const target = await Repository.openOrCreate(to, signal)
+  await noteCopy(options)
   return await withLock(from, { mode: 'read', waitMs: waitLockMs, signal }, () =>
     withLock(to, { mode: 'write', waitMs: waitLockMs, signal }, (confirm) =>
       withArchive(target, (copying) => copying.run(target, confirm)),

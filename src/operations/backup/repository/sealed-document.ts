@@ -22,6 +22,7 @@ const FORMAT_MAX = {
   retention: 1,
   ended: 1,
   nodes: 1,
+  copy: 1,
 }
 
 const HEADER = /^hyperbyte-([a-z]+) ([1-9][0-9]*) ([0-9a-f]{64})$/
