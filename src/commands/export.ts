@@ -8,6 +8,7 @@ import { BaseCommand } from '../cli/base-command.js'
 import { exitCode } from '../cli/failure/exit-codes.js'
 import { OperationError } from '../cli/failure/operation-error.js'
 import { copyConsistencyFlag, databaseFlags } from '../cli/flags/connection-flags.js'
+import { csvFlags, formulaHandlingOf } from '../cli/flags/csv-flags.js'
 import { parseTimeFlag } from '../cli/flags/parse-time-flag.js'
 import { requireFlag } from '../cli/flags/require-flag.js'
 import { windowOf } from '../cli/flags/source-flags.js'
@@ -29,7 +30,7 @@ For a spreadsheet, use --format xlsx: times are dates in UTC, and no string is e
 
 EXIT CODES
   0 done   2 wrong flag   3 done, but rows or types are lost, or only in a rollup   4 server unreachable   5 not allowed
-  6 no such database or measurement   7 the format cannot hold the data   9 the data directory is in use   11 disk full   130 stopped by Ctrl-C`
+  6 no such database or measurement   7 the format cannot hold the data, or --out has outdated files   9 the data directory is in use   11 disk full   130 stopped by Ctrl-C`
   static override examples = [
     '<%= config.bin %> <%= command.id %> -d telegraf --start -7d --out ./telegraf --compress gzip --partition day',
     '<%= config.bin %> <%= command.id %> -d telegraf --measurement cpu --format parquet --out ./cpu --data-dir /var/lib/hyperbyte',
@@ -64,6 +65,7 @@ EXIT CODES
       summary: 'Write one file for each day.',
     }),
     out: Flags.string({ char: 'o', default: '-', helpValue: 'DIR|-', summary: 'Directory, or stdout.' }),
+    ...csvFlags,
     resume: Flags.boolean({ summary: 'Keep the files that a stopped export with the same flags has finished.' }),
     ...progressFlags,
   }
@@ -104,6 +106,7 @@ EXIT CODES
               window: windowOf(flags),
               where: flags.where,
               format: flags.format,
+              formulas: formulaHandlingOf(flags),
               isCompressed: flags.compress === 'gzip',
               isDaily: flags.partition === 'day',
               directory: isStdout ? null : resolve(flags.out),

@@ -8,6 +8,7 @@ import type { ChartPlace } from '../cli/chart/paint-charts.js'
 import { exitCode } from '../cli/failure/exit-codes.js'
 import { OperationError } from '../cli/failure/operation-error.js'
 import { databaseFlags, queryConsistencyFlag, TIMEOUT_MS_DEFAULT } from '../cli/flags/connection-flags.js'
+import { csvFlags, formulaHandlingOf } from '../cli/flags/csv-flags.js'
 import { parseDurationFlag } from '../cli/flags/parse-duration-flag.js'
 import { parseFluxParams, parseParams, parseSqlParams } from '../cli/flags/parse-param.js'
 import { targetFlags, withTarget } from '../cli/open-target.js'
@@ -22,6 +23,7 @@ import { withRepairs } from '../cli/repair/with-repairs.js'
 import { ClientError } from '../client/client-error.js'
 import { isUnanswered } from '../client/connection-failure.js'
 import type { QueryCall, QueryTarget, Target } from '../client/target.js'
+import type { FormulaHandling } from '../client/text/spreadsheet-formula.js'
 import { shell } from '../engine/client.js'
 
 const FORMATS = ['table', 'vertical', 'chart', 'csv', 'json', 'jsonl', 'line', 'parquet', 'xlsx'] as const
@@ -99,6 +101,7 @@ EXIT CODES
       helpValue: 'FILE|-',
       summary: 'Write to this file, or to stdout. The file appears when the result is complete.',
     }),
+    ...csvFlags,
     'max-rows': Flags.integer({
       min: 1,
       helpValue: 'NUMBER',
@@ -161,7 +164,14 @@ EXIT CODES
     }
     const timeout = isDefaultTimeout && isCopy ? 0 : flags.timeout
     const document = await withTarget({ ...flags, timeout }, (target) =>
-      this.#answer(target, call, { format, path, limit, console: consoleOfProcess(flags), chart: flags }),
+      this.#answer(target, call, {
+        format,
+        path,
+        limit,
+        formulas: formulaHandlingOf(flags),
+        console: consoleOfProcess(flags),
+        chart: flags,
+      }),
     ).catch((error) => {
       throw isCopy && isUnanswered(error) ? copyCutOff(error) : error
     })
@@ -174,7 +184,7 @@ EXIT CODES
     return document
   }
 
-  async #answer(target: Target, call: QueryCall, { format, path, limit, console, chart }: AnswerPlace) {
+  async #answer(target: Target, call: QueryCall, { format, path, limit, formulas, console, chart }: AnswerPlace) {
     if (chart.watch !== undefined) {
       const { watchCharts } = await import('../cli/chart/watch-charts.js')
       return void (await watchCharts(target, call, chart, chart.watch))
@@ -185,7 +195,7 @@ EXIT CODES
     }
     const sink = path === null ? new StdoutSink() : await FileSink.open(path)
     try {
-      const output = { sink, limit, chart: { isFile: path !== null, ...chart } }
+      const output = { sink, limit, formulas, chart: { isFile: path !== null, ...chart } }
       const document = await (format === 'line'
         ? this.#lines(target, call, output)
         : this.#print(withRepairs(target, console), call, format, output))
@@ -221,6 +231,7 @@ EXIT CODES
 interface Output {
   readonly sink: AnswerSink
   readonly limit: RowLimit
+  readonly formulas: FormulaHandling
   readonly chart: ChartPlace
 }
 
@@ -229,6 +240,7 @@ interface AnswerPlace {
   /** Null for stdout. */
   readonly path: string | null
   readonly limit: RowLimit
+  readonly formulas: FormulaHandling
   readonly console: RepairConsole
   readonly chart: ChartFlagValues & Pick<OutputFlags, 'watch'>
 }

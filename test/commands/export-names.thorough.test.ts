@@ -47,5 +47,9 @@ test.each(['line', 'csv', 'jsonl', 'parquet', 'xlsx'])(
 
 test('only a name that collides gets a hash, also when the other one is not exported', async () => {
   const out = await exportWith('-m', 'Alone', '-m', 'kwh')
-  expect(readdirSync(out).sort()).toEqual(['Alone.lp', expect.stringMatching(/^kwh~[0-9a-f]{16}\.lp$/)])
+  expect(readdirSync(out).sort()).toEqual([
+    '.export-state',
+    'Alone.lp',
+    expect.stringMatching(/^kwh~[0-9a-f]{16}\.lp$/),
+  ])
 })

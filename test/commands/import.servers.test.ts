@@ -57,7 +57,7 @@ test('a data directory is made with its first database, and filled', async () =>
 })
 
 test('rows without a time are counted, kept with their reason, and the rest is stored', async () => {
-  put('times.csv', 'ts,host,v\n2026-01-01T00:00:00Z,a,1\nnever,b,2\n9999-12-31,c,3\n')
+  put('times.csv', 'ts,host,v\n2026-01-01T00:00:00Z,a,1\nnever,b,2\n9999-12-31T00:00:00Z,c,3\n')
   const { exit, stderr } = await run(['import', 'times.csv', '--tags', 'host', '--errors-file', 'times.errors'])
   expect(stderr).toContain('imported 1 row of 1 file')
   expect(stderr).toContain('rejected 2: no time, or none that can be read')

@@ -9,6 +9,7 @@ import Query from '../../src/commands/query.js'
 import { openServerFor } from '../daemon/http/open-test-server.js'
 import { openTestEngine } from '../engine/open-test-engine.js'
 import { readWorkbook } from '../operations/transfer/read-workbook.js'
+import { runHere } from '../support/run-here.js'
 import { runInProcess } from './run-in-process.js'
 
 const NOON_NS = 1_700_049_600_000_000_000n
@@ -54,17 +55,31 @@ test('query warns when only the name of its file asks for a format, and the flag
   expect((await run('--format', 'table')).stderr).toBe('')
 })
 
-test('CSV keeps its bytes, and a warning counts the cells that look like formulas', async () => {
-  const warned = { exit: 0, stderr: expect.stringMatching(/^warning: .* 3 cells .*--format xlsx[^\n]*\n$/) }
+const EXPORTED = `time,room,unit,delta,label,ok,sign\n${NOON_NS},=A1*2,@kWh,-7,+B2,true,-3.5\n`
+const QUERIED =
+  'name,tags,time,delta,label,ok,room,sign,unit\nmeter,,2023-11-15T12:00:00Z,-7,+B2,true,=A1*2,-3.5,@kWh\n'
+const escaped = (csv: string) => csv.replace(/,(?=[=+@])/g, ",'")
+
+test('in a CSV file a formula gets an apostrophe, and a warning counts those cells', async () => {
+  const warned = { exit: 0, stderr: expect.stringMatching(/^warning: 3 cells .*--exact-cells[^\n]*\n$/) }
   expect(await exportAs('csv', 'meter')).toMatchObject(warned)
-  expect(readFileSync(at('csv/meter.csv'), 'utf8')).toBe(
-    `time,room,unit,delta,label,ok,sign\n${NOON_NS},=A1*2,@kWh,-7,+B2,true,-3.5\n`,
-  )
+  expect(readFileSync(at('csv/meter.csv'), 'utf8')).toBe(escaped(EXPORTED))
   expect(await queryAs('a.csv', 'SELECT * FROM meter')).toMatchObject(warned)
-  expect(readFileSync(at('a.csv'), 'utf8')).toBe(
-    'name,tags,time,delta,label,ok,room,sign,unit\nmeter,,2023-11-15T12:00:00Z,-7,+B2,true,=A1*2,-3.5,@kWh\n',
-  )
-  expect((await queryAs('b.csv', 'SELECT v AS "=v" FROM plain')).stderr).toContain(' 1 cell ')
+  expect(readFileSync(at('a.csv'), 'utf8')).toBe(escaped(QUERIED))
+  await queryAs('b.csv', 'SELECT v AS "=v" FROM plain')
+  expect(readFileSync(at('b.csv'), 'utf8')).toMatch(/^name,tags,time,'=v\n/)
+})
+
+test('--exact-cells and stdout keep each byte', async () => {
+  const exporting = [...place, '-m', 'meter', '--format', 'csv']
+  expect((await runInProcess(Export, ...exporting, '-o', at('exact'), '--exact-cells')).stderr).toBe('')
+  expect(readFileSync(at('exact/meter.csv'), 'utf8')).toBe(EXPORTED)
+  expect((await queryAs('exact.csv', 'SELECT * FROM meter', '--exact-cells')).stderr).toBe('')
+  expect(readFileSync(at('exact.csv'), 'utf8')).toBe(QUERIED)
+  const stderr = expect.stringContaining('may take 3 cells')
+  expect(await runHere(['export', ...exporting])).toMatchObject({ stdout: EXPORTED, stderr })
+  const piped = await runHere(['query', ...place, '--format', 'csv', 'SELECT * FROM meter'])
+  expect(piped).toMatchObject({ stdout: QUERIED, stderr })
 })
 
 test('CSV without such cells has no warning', async () => {

@@ -53,6 +53,7 @@ async function rowsOf(sql: string, dataDir = `${folder}/hyperbyte-data`): Promis
 
 test('DuckDB reads from an export what a query returns', async () => {
   await exportDatabase({
+    formulas: 'escape',
     source,
     database: 'db',
     retentionPolicy: '',

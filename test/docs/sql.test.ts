@@ -53,7 +53,7 @@ async function print(sql: string): Promise<string[][]> {
     isPretty: false,
   }
   const sink = { write, finish: async () => {}, abandon: async () => {} }
-  await printAnswer(target, call, { format: 'table', sink, limit: RowLimit.none() })
+  await printAnswer(target, call, { format: 'table', formulas: 'warn', sink, limit: RowLimit.none() })
   return cellsOf(printed)
 }
 

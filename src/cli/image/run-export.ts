@@ -38,6 +38,7 @@ const ALL_LINES = {
   measurements: [],
   where: '',
   format: 'line',
+  formulas: 'exact',
   directory: null,
   isCompressed: false,
   isDaily: false,

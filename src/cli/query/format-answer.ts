@@ -5,7 +5,7 @@
 
 import type { AnswerSeries, AnswerValue } from '../../client/query-answer.js'
 import { maskControls } from '../../client/text/mask-controls.js'
-import { isFormula } from '../../client/text/spreadsheet-formula.js'
+import type { CsvStrings } from '../../client/text/spreadsheet-formula.js'
 import { quoteCsv } from '../../engine/client.js'
 import { renderTable } from '../output/render-table.js'
 
@@ -27,7 +27,7 @@ export const FORMAT_SERIES = {
   vertical: formatVertical,
   csv: formatCsv,
   jsonl: formatJsonLines,
-} satisfies Record<AnswerFormat, (piece: SeriesPiece) => string>
+} satisfies Record<AnswerFormat, (piece: SeriesPiece, strings: CsvStrings) => string>
 
 function formatTable({ series, isContinued }: SeriesPiece): string {
   const { values = [] } = series
@@ -46,33 +46,20 @@ function formatVertical({ series, isContinued }: SeriesPiece): string {
   return (isContinued ? '' : formatHeading(series)) + rows.join('\n\n') + '\n'
 }
 
-function formatCsv(piece: SeriesPiece): string {
-  const { series } = piece
-  const heading = piece.isTable === true ? series.columns : ['name', 'tags', ...series.columns]
-  const lines = hasCsvHeading(piece) ? [heading.map(quoteCsv).join(',')] : []
-  const head = piece.isTable === true ? [] : [quoteCsv(series.name ?? ''), quoteCsv(formatTags(series))]
-  for (const row of series.values ?? []) lines.push([...head, ...row.map(csvCell)].join(','))
+function formatCsv({ series, isContinued, previousColumns, isTable }: SeriesPiece, strings: CsvStrings): string {
+  const { name = '', columns, values = [] } = series
+  const heading = isTable === true ? columns : ['name', 'tags', ...columns]
+  const hasHeading = !isContinued && columns.join() !== previousColumns
+  const lines = hasHeading ? [heading.map((text) => strings.print(text)).join(',')] : []
+  const head = isTable === true ? [] : [name, formatTags(series)].map((text) => strings.print(text, values.length))
+  for (const row of values) lines.push([...head, ...row.map((value) => csvCell(value, strings))].join(','))
   return lines.map((line) => line + '\n').join('')
 }
 
-function hasCsvHeading({ series, isContinued, previousColumns }: SeriesPiece): boolean {
-  return !isContinued && series.columns.join() !== previousColumns
-}
-
-/** Number of cells in the CSV of this piece that a spreadsheet may compute. */
-export function countFormulas(piece: SeriesPiece): number {
-  const { name, columns, values = [] } = piece.series
-  let count = [name, formatTags(piece.series)].filter(isFormula).length * values.length
-  for (const row of hasCsvHeading(piece) ? [columns, ...values] : values) {
-    for (const value of row) if (isFormula(value)) count++
-  }
-  return count
-}
-
 /** A missing value becomes an empty cell, an empty string `""`. */
-function csvCell(value: AnswerValue): string {
+function csvCell(value: AnswerValue, strings: CsvStrings): string {
   if (value === null) return ''
-  return value === '' ? '""' : quoteCsv(printValue(value))
+  return typeof value === 'string' ? strings.print(value) || '""' : quoteCsv(printValue(value))
 }
 
 function printValue(value: AnswerValue): string {

@@ -8,12 +8,12 @@ import { mergeAnswers } from '../../client/codec/merge-answers.js'
 import type { AnswerResult } from '../../client/query-answer.js'
 import type { QueryCall, QueryTarget } from '../../client/target.js'
 import { maskFor } from '../../client/text/mask-controls.js'
+import { CsvStrings, type FormulaHandling } from '../../client/text/spreadsheet-formula.js'
 import { kindOfStatementError } from '../../client/translate-answer.js'
-import { formulaWarning } from '../../operations/transfer/spreadsheet-cells.js'
 import { printGoJson } from '../shell/print-go-json.js'
 import { talk } from '../talk/talk.js'
 import type { AnswerSink } from './answer-sink.js'
-import { type AnswerFormat, countFormulas, FORMAT_SERIES, type SeriesPiece } from './format-answer.js'
+import { type AnswerFormat, FORMAT_SERIES, type SeriesPiece } from './format-answer.js'
 import { mayCopy } from './may-copy.js'
 import type { RowLimit } from './row-limit.js'
 
@@ -24,6 +24,7 @@ export interface AnswerOutput {
   readonly format: PrintFormat
   readonly sink: AnswerSink
   readonly limit: RowLimit
+  readonly formulas: FormulaHandling
 }
 
 /** Formats that need an empty line between series. */
@@ -35,8 +36,9 @@ const IS_SPACED = { table: true, vertical: true, csv: false, jsonl: false } as c
 /** By default a server sends pieces of this size. */
 const CHUNK_ROW_COUNT_MAX = 10_000
 
-export async function printAnswer(target: QueryTarget, call: QueryCall, { format, sink, limit }: AnswerOutput) {
-  if (format !== 'json' && format !== 'document') return await printSeries(target, call, { format, sink, limit })
+export async function printAnswer(target: QueryTarget, call: QueryCall, output: AnswerOutput) {
+  const { format, sink, limit } = output
+  if (format !== 'json' && format !== 'document') return await printSeries(target, call, { ...output, format })
   const document = await mergeAnswers(limit.cut(target.query(inPieces({ ...call, isPretty: false }, limit))))
   if (format === 'json') await sink.write(`${printGoJson(document, call.isPretty ? '    ' : '')}\n`)
   const { results = [], error } = document
@@ -58,23 +60,22 @@ interface SeriesOutput extends AnswerOutput {
 async function printSeries(
   target: QueryTarget,
   call: QueryCall,
-  { format, sink, limit }: SeriesOutput,
+  { format, sink, limit, formulas }: SeriesOutput,
 ): Promise<undefined> {
   // Leaving early cancels the query. Later statements, and the writes of a script, must run even if the reader has closed the pipe.
   const mustFinish = call.isFlux ? mayCopy(call) : /;\s*\S/.test(call.text)
   let isFirst = true
-  let formulaCount = 0
+  const strings = new CsvStrings(formulas)
   try {
     for await (const piece of readSeries(target, call, limit)) {
       const gap = isFirst || piece.isContinued || !IS_SPACED[format] ? '' : '\n'
-      const isRead = await sink.write(gap + FORMAT_SERIES[format](piece))
+      const isRead = await sink.write(gap + FORMAT_SERIES[format](piece, strings))
       if (!isRead && !mustFinish) return undefined
-      if (format === 'csv') formulaCount += countFormulas(piece)
       isFirst = false
     }
   } finally {
     // Also after a failed statement, because the rows of the others are printed.
-    if (formulaCount > 0) talk.trouble(`warning: ${formulaWarning(formulaCount)}`)
+    for (const text of strings.warnings) talk.trouble(`warning: ${text}`)
   }
 }
 

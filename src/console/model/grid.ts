@@ -1,7 +1,7 @@
 /** The series of a result as one table, for the page and for CSV. Pure. */
 
 import type { AnswerValue } from '../../client/query-answer.js'
-import { isFormula } from '../../client/text/spreadsheet-formula.js'
+import { escapeFormula } from '../../client/text/spreadsheet-formula.js'
 import { csvQuoter } from '../../engine/client.js'
 import type { Result } from './run-query.js'
 
@@ -43,8 +43,6 @@ export function printCsv({ columns, rows }: Grid): string {
   return `\ufeff${[columns, ...rows].map((row) => `${row.map(printCell).join(',')}\r\n`).join('')}`
 }
 
-/** A spreadsheet takes a cell that begins with an apostrophe as text. */
 function printCell(value: AnswerValue): string {
-  const text = isFormula(value) ? String(value).replace(/^(?=\s*[=+\-@])|(?<=[;\t]"?)(?==)/g, "'") : String(value ?? '')
-  return quoteCell(text)
+  return quoteCell(typeof value === 'string' ? escapeFormula(value) : String(value ?? ''))
 }

@@ -1,14 +1,18 @@
 /**
  * Exports a database to files: one for each measurement, or for each measurement and day; or everything to stdout. A
- * file that exists is complete, and a journal lets `--resume` continue after a stop.
+ * file that exists is complete, and a journal lets `--resume` continue after a stop. It also finds the files of earlier exports
+ * that an import would take for a part of this one.
  *
  * A field may have several types. Line protocol tells the type of each value; the other formats get a column for each type.
  */
 
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { ClientError } from '../../client/client-error.js'
 import { type FieldTypes, listPolicies, type Policy } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
+import { parseGoDuration } from '../../client/text/parse-go-duration.js'
+import { CsvStrings, type FormulaHandling } from '../../client/text/spreadsheet-formula.js'
 import { type FieldType, type PointColumns, pushAll, rangeAround, type TimeRange } from '../../engine/client.js'
 import { bucketsBeforeSeam } from '../../engine/index.js'
 import { listSeams, type Seam } from '../backfill/list-views.js'
@@ -20,13 +24,14 @@ import { readRowsOnce } from '../rows/read-rows-once.js'
 import { selectByType } from '../rows/select-text.js'
 import { clipRanges, dayOf } from '../rows/time-ranges.js'
 import { type ExportFormat, type ExportTable, FORMATTERS, type TextFormat, tagColumnNames } from './export-format.js'
-import { ExportJournal } from './export-journal.js'
+import { type ExportedFile, ExportJournal } from './export-journal.js'
 import { fileNamesOf } from './measurement-file.js'
+import { type ExportScope, refuseDeletedPoints, refuseOtherSelections } from './outdated-files.js'
 import { OutputFile } from './output-file.js'
 import { ParquetOutput } from './parquet-output.js'
 import { writePolicyNote } from './policy-note.js'
 import { printPolicySettings } from './policy-settings.js'
-import { type CellCounts, cellWarnings, formulaWarning } from './spreadsheet-cells.js'
+import { type CellCounts, cellWarnings } from './spreadsheet-cells.js'
 import { type FieldColumnName, noteColumns, writeNote } from './table/exported-columns.js'
 import { WorkbookOutput } from './workbook-output.js'
 
@@ -41,6 +46,7 @@ export interface ExportOptions {
   /** InfluxQL condition on tags and fields; '' = none. */
   readonly where: string
   readonly format: ExportFormat
+  readonly formulas: FormulaHandling
   readonly isCompressed: boolean
   readonly isDaily: boolean
   /** null: stdout. */
@@ -63,8 +69,8 @@ export interface ExportTotals extends CellCounts {
   convertedCount: number
   /** Rows of line protocol whose strings have line breaks. */
   brokenCount: number
-  /** Cells of CSV that a spreadsheet may compute. */
-  formulaCount: number
+  /** Prints the strings of CSV, and counts the formulas among them. */
+  readonly strings: CsvStrings
   /** Other policies with such measurements, which were left out because the default one was exported. A rollup counts only with expired points. */
   leftOutPolicies: readonly string[]
 }
@@ -76,22 +82,37 @@ interface TableFields extends ExportTable, ListedTable {
   /** The name of its file without an ending, or of the folder with its days. */
   readonly fileName: string
   readonly policyFolder: string
+  /** 0: the policy keeps its points forever. */
+  readonly durationMs: number
 }
 
 export async function exportDatabase(options: ExportOptions): Promise<ExportTotals> {
   const { signal } = options
   const counts = { rowCount: 0, fileCount: 0, skippedFileCount: 0, lostCount: 0, convertedCount: 0, brokenCount: 0 }
   const { tables, ...leftOut } = await chooseTables(options)
-  const totals: ExportTotals = { ...counts, formulaCount: 0, textNumberCount: 0, cutTimeCount: 0, ...leftOut }
+  const totals: ExportTotals = {
+    ...counts,
+    strings: new CsvStrings(options.formulas),
+    textNumberCount: 0,
+    cutTimeCount: 0,
+    ...leftOut,
+  }
   if (options.directory === null && options.format === 'csv' && tables.length > 1) {
     throw new ClientError('rejected', `CSV has one header, and there are ${tables.length} measurements`, {
       hint: 'name one with --measurement, or a directory with --out',
     })
   }
   const journal =
-    options.directory === null || tables.length === 0
+    options.directory === null || (tables.length === 0 && !existsSync(options.directory))
       ? null
       : new ExportJournal(options.directory, { flags: printFlags(options), isResumed: options.isResumed })
+  if (journal !== null) {
+    refuseOtherSelections(
+      journal.earlier,
+      tables.map((table) => describeFile(table, options.window, options)),
+    )
+    journal.begin()
+  }
   for (const table of tables) {
     notePolicy(table, options)
     noteTable(table, options)
@@ -101,21 +122,49 @@ export async function exportDatabase(options: ExportOptions): Promise<ExportTota
       signal.throwIfAborted()
       const path = pathOf(table, range, options)
       if (path !== null && journal?.isDone(path)) totals.skippedFileCount++
-      else {
-        await exportRange(table, range, options, totals)
-        if (path !== null) journal?.finish(path)
-      }
+      else if (await exportRange(table, range, options, totals)) journal?.finish(describeFile(table, range, options))
     }
   }
-  journal?.remove()
+  journal?.end()
   if (totals.brokenCount > 0) {
     options.progress.warn(
       `${totals.brokenCount} rows have strings with newlines, which \`influx -import\` changes and \`influx write\` may cut; \`hyperbyte import\` does neither, also into InfluxDB`,
     )
   }
-  if (totals.formulaCount > 0) options.progress.warn(formulaWarning(totals.formulaCount))
-  for (const warning of cellWarnings(totals)) options.progress.warn(warning)
+  for (const warning of [...totals.strings.warnings, ...cellWarnings(totals)]) options.progress.warn(warning)
+  refuseDeletedPoints(journal?.earlier ?? [], scopeOf(options))
   return totals
+}
+
+function scopeOf(options: ExportOptions): ExportScope {
+  const { measurements, window, isDaily } = options
+  return {
+    selection: selectionOf(options),
+    measurements,
+    ending: endingOf(options),
+    days: isDaily ? inMs(window) : undefined,
+  }
+}
+
+function describeFile(table: TableFields, range: TimeRange, options: ExportOptions): ExportedFile {
+  const { measurement, durationMs } = table
+  const day = options.isDaily ? inMs(dayOf(range.startNs)) : undefined
+  return {
+    path: pathOf(table, range, options)!,
+    measurement,
+    selection: selectionOf(options),
+    areFormulasEscaped: options.format === 'csv' ? options.formulas === 'escape' : undefined,
+    day,
+    expiresMs: day && durationMs > 0 ? day.startMs + durationMs : undefined,
+  }
+}
+
+function selectionOf({ database, retentionPolicy, where }: ExportOptions): string {
+  return JSON.stringify([database, retentionPolicy, where])
+}
+
+function inMs({ startNs, endNs }: TimeRange): { startMs: number; endMs: number } {
+  return { startMs: Number(startNs / 1_000_000n), endMs: Number(endNs / 1_000_000n) }
 }
 
 function notePolicy(table: TableFields, options: ExportOptions): void {
@@ -131,7 +180,9 @@ function noteTable(table: TableFields, options: ExportOptions): void {
   if (directory === null || (format !== 'csv' && format !== 'jsonl')) return
   const { measurement, tagKeys, fields, columns } = table
   const tags = [...tagColumnNames(tagKeys, fields)].map(([key, column]) => [column, key] as const)
-  writeNote(join(directory, table.fileName), noteColumns({ measurement, tags, fields: columns }))
+  const note = noteColumns({ measurement, tags, fields: columns })
+  const isEscaped = format === 'csv' && options.formulas === 'escape'
+  writeNote(join(directory, table.fileName), isEscaped ? { ...note, areFormulasEscaped: true } : note)
 }
 
 function warnAboutTypes(table: TableFields, { format, progress }: ExportOptions, totals: ExportTotals): void {
@@ -218,6 +269,7 @@ async function tablesOf(
       columns,
       fileName: fileNames.get(table.measurement)!,
       policyFolder,
+      durationMs: Number(parseGoDuration(policy.duration) / 1_000_000n),
       shardGroups: isMixed(table) && shardGroups.length > 0 ? shardGroups : null,
     }
   })
@@ -258,12 +310,13 @@ async function daysOf(table: TableFields, options: ExportOptions): Promise<TimeR
   return clipRanges(days, options.window)
 }
 
+/** Returns whether it has made a file. */
 async function exportRange(
   table: TableFields,
   range: TimeRange,
   options: ExportOptions,
   totals: ExportTotals,
-): Promise<void> {
+): Promise<boolean> {
   const path = pathOf(table, range, options)
   const output: Output = await openOutput(table, path, options, totals)
   let rowCount = 0
@@ -278,9 +331,10 @@ async function exportRange(
   try {
     for (const reading of planReads(table, range, options)) await readRowsOnce(reading, { write, warn })
     // A day without rows gets no file.
-    if (rowCount === 0 && options.isDaily) return await output.abandon()
-    await output.finish()
-    totals.fileCount++
+    const hasFile = rowCount > 0 || !options.isDaily
+    await (hasFile ? output.finish() : output.abandon())
+    if (hasFile) totals.fileCount++
+    return hasFile
   } catch (error) {
     await output.abandon()
     throw error
@@ -302,7 +356,7 @@ async function openOutput(table: TableFields, path: string | null, options: Expo
 }
 
 function openText(table: TableFields, path: string | null, options: ExportOptions, totals: ExportTotals): Output {
-  const formatter = FORMATTERS[options.format as TextFormat](table)
+  const formatter = FORMATTERS[options.format as TextFormat](table, totals.strings)
   const ownFile = options.sharedFile ? null : new OutputFile(path, options.isCompressed)
   const file = ownFile ?? options.sharedFile!
   let isBegun = false
@@ -321,7 +375,6 @@ function openText(table: TableFields, path: string | null, options: ExportOption
     finish: async () => {
       await begin()
       await ownFile?.finish()
-      totals.formulaCount += formatter.formulaCount ?? 0
     },
     abandon: async () => await ownFile?.abandon(),
   }
@@ -338,17 +391,19 @@ function directoryOf({ policyFolder }: TableFields, options: ExportOptions): str
 }
 
 function pathOf(table: TableFields, range: TimeRange, options: ExportOptions): string | null {
-  const { isDaily, format, isCompressed } = options
   const directory = directoryOf(table, options)
   if (directory === null) return null
-  const ending = ENDING[format] + (isCompressed && format in FORMATTERS ? '.gz' : '')
-  if (!isDaily) return join(directory, `${table.fileName}.${ending}`)
-  const day = new Date(Number(dayOf(range.startNs).startNs / 1_000_000n)).toISOString().slice(0, 10)
-  return join(directory, table.fileName, `${day}.${ending}`)
+  if (!options.isDaily) return join(directory, table.fileName + endingOf(options))
+  const day = new Date(inMs(dayOf(range.startNs)).startMs).toISOString().slice(0, 10)
+  return join(directory, table.fileName, day + endingOf(options))
+}
+
+function endingOf({ format, isCompressed }: ExportOptions): string {
+  return `.${ENDING[format]}${isCompressed && format in FORMATTERS ? '.gz' : ''}`
 }
 
 function printFlags(options: ExportOptions): string {
-  const { source, database, retentionPolicy, measurements, window, where, format, isDaily } = options
+  const { source, database, retentionPolicy, measurements, window, where, format, formulas, isDaily } = options
   const times = [window.startNs, window.endNs].map(String)
-  return JSON.stringify([source.name, database, retentionPolicy, measurements, times, where, format, isDaily])
+  return JSON.stringify([source.name, database, retentionPolicy, measurements, times, where, format, formulas, isDaily])
 }

@@ -4,8 +4,7 @@
  */
 
 import { encodeLines } from '../../client/codec/encode-line-protocol.js'
-import { isFormula } from '../../client/text/spreadsheet-formula.js'
-import { quoteCsv } from '../../engine/client.js'
+import type { CsvStrings } from '../../client/text/spreadsheet-formula.js'
 import { isValid, type PointColumns } from '../../engine/index.js'
 
 export const EXPORT_FORMATS = ['line', 'csv', 'jsonl', 'parquet', 'xlsx'] as const
@@ -34,8 +33,6 @@ export interface FormattedRows {
 
 export interface RowFormatter {
   readonly heading: string
-  /** Number of cells so far that a spreadsheet may compute. Only CSV has cells. */
-  readonly formulaCount?: number
   format(points: PointColumns): FormattedRows
 }
 
@@ -43,7 +40,7 @@ export const FORMATTERS = {
   line: lineFormatter,
   csv: csvFormatter,
   jsonl: jsonFormatter,
-} as const satisfies Record<TextFormat, (table: ExportTable) => RowFormatter>
+} as const satisfies Record<TextFormat, (table: ExportTable, strings: CsvStrings) => RowFormatter>
 
 /**
  * Matches names that a directive cannot express: `influx -import` reads from the first colon to the next one or to the
@@ -93,46 +90,37 @@ export function columnNamesOf({ tagKeys, fields }: ExportTable): string[] {
 }
 
 /** `time` is in nanoseconds since 1970. A missing value is an empty cell, an empty string is `""`. */
-function csvFormatter(table: ExportTable): RowFormatter {
-  const columns = columnNamesOf(table)
-  const formatter = {
-    heading: columns.map(quoteCsv).join(',') + '\n',
-    formulaCount: columns.filter(isFormula).length,
-    format: (points: PointColumns) => {
-      const { text, formulaCount } = csvRows(points, table)
-      formatter.formulaCount += formulaCount
-      return { text, lostCount: 0, brokenCount: 0 }
-    },
+function csvFormatter(table: ExportTable, strings: CsvStrings): RowFormatter {
+  const names = columnNamesOf(table).map((name) => strings.print(name))
+  return {
+    heading: names.join(',') + '\n',
+    format: (points) => ({ text: csvRows(points, table, strings), lostCount: 0, brokenCount: 0 }),
   }
-  return formatter
 }
 
-function csvRows(points: PointColumns, { tagKeys, fields }: ExportTable): { text: string; formulaCount: number } {
-  const tagCells = points.series.map((tags) => {
+function csvRows(points: PointColumns, { tagKeys, fields }: ExportTable, strings: CsvStrings): string {
+  const rowCounts = new Uint32Array(points.series.length)
+  for (let row = 0; row < points.rowCount; row++) rowCounts[points.seriesOfRow?.[row] ?? 0]++
+  const tagTexts = points.series.map((tags, index) => {
     const values = new Map(tags)
-    const cells = tagKeys.map((key) => values.get(key) ?? '')
-    return { text: cells.map((cell) => ',' + quoteCsv(cell)).join(''), formulaCount: cells.filter(isFormula).length }
+    return tagKeys.map((key) => ',' + strings.print(values.get(key) ?? '', rowCounts[index])).join('')
   })
   const columns = fields.map((name) => points.fields.find((field) => field.name === name))
   let text = ''
-  let formulaCount = 0
   for (let row = 0; row < points.rowCount; row++) {
-    const tags = tagCells[points.seriesOfRow?.[row] ?? 0]
-    text += points.timestamps[row] + tags.text
-    formulaCount += tags.formulaCount
+    text += points.timestamps[row] + tagTexts[points.seriesOfRow?.[row] ?? 0]
     for (const column of columns) {
       text += ','
-      if (column === undefined || !isValid(column.validity, row)) continue
-      text += printCell(column.type, column.values[row])
-      if (isFormula(column.values[row])) formulaCount++
+      if (column !== undefined && isValid(column.validity, row))
+        text += printCell(column.type, column.values[row], strings)
     }
     text += '\n'
   }
-  return { text, formulaCount }
+  return text
 }
 
-function printCell(type: string, value: number | bigint | string): string {
-  if (type === 'string') return value === '' ? '""' : quoteCsv(String(value))
+function printCell(type: string, value: number | bigint | string, strings: CsvStrings): string {
+  if (type === 'string') return strings.print(String(value)) || '""'
   if (type === 'boolean') return value === 0 ? 'false' : 'true'
   return Object.is(value, -0) ? '-0' : String(value)
 }

@@ -9,6 +9,8 @@ import { dirname } from 'node:path'
 import type { Writable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
+import { ClientError } from '../../client/client-error.js'
+import { maskFor } from '../../client/text/mask-controls.js'
 import { FileDraft } from '../../engine/client.js'
 import { makeDirectorySync } from '../../engine/index.js'
 
@@ -20,8 +22,10 @@ export class OutputFile {
   readonly #failed: Promise<never>
   byteCount = 0
 
-  /** `path` null: stdout, which stays open. */
+  /** `path` null: stdout, which stays open. A terminal gets no control characters. */
   constructor(path: string | null, isCompressed: boolean) {
+    if (path === null && isCompressed && process.stdout.isTTY)
+      throw new ClientError('rejected', 'a terminal cannot show gzip', { hint: 'redirect stdout: > FILE' })
     this.#draft = path === null ? null : new FileDraft(path)
     if (path !== null) makeDirectorySync(dirname(path))
     this.#file = this.#draft === null ? process.stdout : createWriteStream(this.#draft.path, { mode: this.#draft.mode })
@@ -37,6 +41,7 @@ export class OutputFile {
 
   async write(piece: string | Uint8Array): Promise<void> {
     if (piece.length === 0) return
+    if (typeof piece === 'string' && this.#entry === process.stdout) piece = maskFor(process.stdout, piece)
     this.byteCount += Buffer.byteLength(piece)
     if (!this.#entry.write(piece)) await Promise.race([once(this.#entry, 'drain'), this.#failed])
   }

@@ -75,8 +75,3 @@ export function cellWarnings({ textNumberCount, cutTimeCount }: CellCounts): str
   }
   return warnings
 }
-
-export function formulaWarning(count: number): string {
-  const cells = count === 1 ? '1 cell' : `${count} cells`
-  return `a spreadsheet may take ${cells} of this CSV for a formula (=, +, -, @); --format xlsx keeps text as text`
-}

@@ -73,3 +73,16 @@ test.each([1, 7, 1000])('only the bad lines are skipped, and named by their numb
     lines.flatMap(([, fault]) => (fault ? expect.stringContaining(`invalid point on line ${fault}`) : [])),
   )
 })
+
+test.each(['dateTime', 'dateTime:RFC3339'])('a time without a zone does not pass as %s', async (type) => {
+  const table = (time: string) => `m|measurement,v,t|${type}\nx,1,${time}\n`
+  for (const time of ['2025-07-01 12:00:00', '2025-07-01T12:00:00', '2025-07-01'])
+    await expect(linesOf(table(time))).rejects.toThrow('line 2: t has no zone')
+  for (const text of [table('2025-07-01T12:00:00-04:00'), `#timezone -0400\n${table('2025-07-01 12:00:00')}`])
+    expect(await linesOf(text)).toEqual(['x v=1 1751385600000000000'])
+})
+
+test('a layout of Go without a zone means UTC', async () => {
+  const table = 'm|measurement,v,t|dateTime:2006-01-02T15:04:05\nx,1,2025-07-01T12:00:00\n'
+  expect(await linesOf(table)).toEqual(['x v=1 1751371200000000000'])
+})

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { FORMAT_SERIES } from '../../../src/cli/query/format-answer.js'
 import type { AnswerSeries } from '../../../src/client/query-answer.js'
+import { CsvStrings } from '../../../src/client/text/spreadsheet-formula.js'
 
 const SERIES: AnswerSeries = {
   name: 'cpu',
@@ -14,7 +15,7 @@ const SERIES: AnswerSeries = {
 }
 
 function format(kind: keyof typeof FORMAT_SERIES, series = SERIES, isContinued = false): string {
-  return FORMAT_SERIES[kind]({ series, isContinued, previousColumns: null, statement: 0 })
+  return FORMAT_SERIES[kind]({ series, isContinued, previousColumns: null, statement: 0 }, new CsvStrings('exact'))
 }
 
 test('a table has no borders, and numbers stand right', () => {
@@ -47,7 +48,10 @@ test('CSV quotes what needs it, and repeats the header only when the columns cha
   const lines = format('csv').split('\n')
   expect(lines[0]).toBe('name,tags,time,n,text')
   expect(lines[1]).toBe('cpu,"host=a,dc=x,y",2020-01-01T00:00:00Z,9223372036854775807,"say ""hi"""')
-  const same = FORMAT_SERIES.csv({ series: SERIES, isContinued: false, previousColumns: 'time,n,text', statement: 0 })
+  const same = FORMAT_SERIES.csv(
+    { series: SERIES, isContinued: false, previousColumns: 'time,n,text', statement: 0 },
+    new CsvStrings('exact'),
+  )
   expect(same.startsWith('cpu,')).toBe(true)
 })
 

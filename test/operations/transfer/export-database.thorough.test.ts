@@ -56,6 +56,7 @@ async function run(options: Partial<ExportOptions>) {
   const directory = path.join(folder, `export${exportCount++}`)
   const warnings: string[] = []
   const totals = await exportDatabase({
+    formulas: 'escape',
     source: client,
     database: 'db',
     retentionPolicy: '',
@@ -77,6 +78,7 @@ async function run(options: Partial<ExportOptions>) {
 
 function linesIn(directory: string): string[] {
   return readdirSync(directory)
+    .filter((name) => !name.startsWith('.'))
     .flatMap((name) => readFileSync(path.join(directory, name), 'utf8').split('\n'))
     .filter((line) => /^\w/.test(line))
     .sort()

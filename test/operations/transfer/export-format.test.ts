@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { CsvStrings } from '../../../src/client/text/spreadsheet-formula.js'
 import { type ExportTable, FORMATTERS } from '../../../src/operations/transfer/export-format.js'
 import { MIXED } from '../../client/point-columns.js'
 
@@ -25,7 +26,7 @@ test.each(['db\n# CONTEXT-DATABASE: other', ' db', 'db\t'])(
 )
 
 test('CSV has a column for every tag and field; an empty text is not no value', () => {
-  const { heading, format } = FORMATTERS.csv(TABLE)
+  const { heading, format } = FORMATTERS.csv(TABLE, new CsvStrings('exact'))
   expect(heading).toBe('time,host_tag,ünit,f,i,u,b,s t,host\n')
   expect(format(MIXED).text).toBe(
     '-5,a b,"x=y,z",-0,-9223372036854775808,18446744073709551615,true,"say ""hi""\\",\n' +
@@ -45,7 +46,7 @@ test('JSON lines are flat, with integers of any size whole', () => {
 
 test('no two columns have one name, whatever tags and fields are called', () => {
   const table = { ...TABLE, tagKeys: ['v', 'v_tag', 'time'], fields: ['v', 'time_tag'] }
-  expect(FORMATTERS.csv(table).heading).toBe('time,v_tag_tag,v_tag,time_tag_tag,v,time_tag\n')
+  expect(FORMATTERS.csv(table, new CsvStrings('exact')).heading).toBe('time,v_tag_tag,v_tag,time_tag_tag,v,time_tag\n')
   const series = [[['v', 'a'] as const, ['v_tag', 'b'] as const]]
   const fields = [{ name: 'v', type: 'float', values: Float64Array.of(1), validity: null } as const]
   const points = { measurement: 'm', series, seriesOfRow: null, rowCount: 1, timestamps: BigInt64Array.of(1n), fields }

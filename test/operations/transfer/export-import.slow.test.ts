@@ -60,6 +60,7 @@ async function exportTo(
 ): Promise<string> {
   const directory = mkdtempSync(path.join(folder, 'export-'))
   await exportDatabase({
+    formulas: 'escape',
     source: from,
     database,
     retentionPolicy: '',

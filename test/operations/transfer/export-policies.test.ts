@@ -48,6 +48,7 @@ afterAll(async () => {
 
 async function run(directory: string, retentionPolicy: string | null, measurements: readonly string[] = []) {
   return await exportDatabase({
+    formulas: 'escape',
     source,
     database: 'db',
     retentionPolicy,
@@ -91,7 +92,7 @@ const policiesOf = async (from: DirectoryTarget, database: string) =>
 test('an export of the default policy names the others that have points', async () => {
   const directory = path.join(folder, 'default')
   expect(await run(directory, '')).toMatchObject({ fileCount: 1, leftOutPolicies: ['a 9'] })
-  expect(readdirSync(directory)).toEqual(['cpu.lp'])
+  expect(readdirSync(directory)).toEqual(['.export-state', 'cpu.lp'])
   expect(await run(directory, 'a 9')).toMatchObject({ fileCount: 2, leftOutPolicies: [] })
   await expect(run(directory, '', ['mem'])).rejects.toMatchObject({ hint: expect.stringContaining('a 9') })
 })

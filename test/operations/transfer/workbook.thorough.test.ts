@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { isFormula } from '../../../src/client/text/spreadsheet-formula.js'
+import { escapeFormula } from '../../../src/client/text/spreadsheet-formula.js'
 import type { Cell } from '../../../src/operations/transfer/spreadsheet-cells.js'
 import { Workbook } from '../../../src/operations/transfer/workbook.js'
 import { readWorkbook } from './read-workbook.js'
@@ -58,6 +58,6 @@ test('a workbook without rows has one empty sheet', () => {
 
 test('a string looks like a formula when it begins like one and is no number', () => {
   const formulas = ['=1+1', '+A1', '-2+3', '@SUM(A1)', ' =1', '\t=1', '\r=1', 'a;=1+1', 'a\t=1']
-  const others = ['-2', '+1.5e3', '-.5', '-', '=', 'a=b', 'me@example.com', 'a; -b', '', -2, null]
-  expect([...formulas, ...others].filter(isFormula)).toEqual(formulas)
+  const others = ['-2', '+1.5e3', '-.5', '-', '=', 'a=b', 'me@example.com', 'a; -b', '']
+  expect([...formulas, ...others].filter((text) => escapeFormula(text) !== text)).toEqual(formulas)
 })

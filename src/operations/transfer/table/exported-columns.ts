@@ -38,6 +38,8 @@ export interface ExportedColumns {
   readonly measurementColumn?: string | undefined
   /** Columns without tags and values. */
   readonly skipped?: readonly string[]
+  /** The strings of the CSV file have passed `escapeFormula`. */
+  readonly areFormulasEscaped?: boolean
 }
 
 export interface ExportedNames {

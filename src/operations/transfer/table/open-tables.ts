@@ -188,7 +188,11 @@ async function openTable(
     })
   }
   const isExported = (names: readonly string[]): boolean => note !== null && rolesIn(note, names) !== null
-  const source = await openSource(file, wishes, { isExported, isNamed })
+  const source = await openSource(file, wishes, {
+    isExported,
+    isNamed,
+    areFormulasEscaped: note?.areFormulasEscaped === true,
+  })
   const mayBeReshaped = format !== 'jsonl' && note === null
   const aim = { wishes: roles, stored, isCommaTold: wishes.decimalSign === 'comma' }
   return new TextTable({
@@ -202,7 +206,7 @@ async function openTable(
 async function openSource(
   { path, format }: TableFile,
   wishes: ReadingWishes,
-  tests: { isExported(names: readonly string[]): boolean; isNamed(name: string): boolean },
+  tests: { isExported(names: readonly string[]): boolean; isNamed(name: string): boolean; areFormulasEscaped: boolean },
 ): Promise<TableSource> {
   const known = new Set([...TIMESTAMP_NAMES, ...wishes.roles.timestampColumns].map((name) => name.toLowerCase()))
   const isTimeName = (name: string): boolean => known.has(name.toLowerCase())

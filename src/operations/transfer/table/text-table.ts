@@ -16,7 +16,7 @@ import { type ColumnFate, NO_TIME, type PointTable, type RowBatch } from './poin
 import type { RowLayout } from './row-layout.js'
 import { type AnswerContext, explainAnswer } from './sources/flux-answer.js'
 import { TableColumns, type TableColumnsOptions } from './table-columns.js'
-import { TimeProfile, type TimeWishes, UTC_ASSUMED } from './values/decide-time.js'
+import { TimeProfile, type TimeWishes } from './values/decide-time.js'
 import { LocalClock } from './values/local-clock.js'
 import type { IsMark } from './values/missing-marks.js'
 import { readTime, type TimeFormat } from './values/read-time.js'
@@ -213,7 +213,6 @@ export class TextTable implements PointTable {
               (column) =>
                 `a column has values and no name, so it is called ${column}; ${shell`--map ${column}=skip`} leaves it out`,
             )
-    if (this.isLocal) odd.push(UTC_ASSUMED)
     return [...(source.remarks ?? []), ...odd, ...this.#columns.remarks, ...this.#fields.oddities]
   }
 

@@ -10,7 +10,7 @@ test('seconds among milliseconds are refused, and their rows named', async () =>
   expect((await readTables({ 'm.csv': text }, { unit: 'ms' })).lines).toHaveLength(4)
 })
 
-test('only a time of day without a zone needs one', async () => {
+test('a time or a date without a zone needs one', async () => {
   const needsZone = async (time: string, zone = '') =>
     (await readTables({ 'm.csv': `time,v\n${time},1\n` }, { zone })).needsZone
   expect(await needsZone('2024-01-01 12:00:00')).toBe(true)
@@ -18,7 +18,7 @@ test('only a time of day without a zone needs one', async () => {
   expect(await needsZone('2024-01-01 12:00:00', 'Europe/Zurich')).toBe(false)
   expect(await needsZone('2024-01-01T12:00:00Z')).toBe(false)
   expect(await needsZone('13.01.2024 12:00 +01:00')).toBe(false)
-  expect(await needsZone('2024-01-01')).toBe(false)
+  for (const date of ['2024-01-01', '31.01.2024']) expect(await needsZone(date)).toBe(true)
   expect(await needsZone('1700000000')).toBe(false)
 })
 

@@ -10,6 +10,7 @@ import { type Cell, type DecimalSign, type Heading, printMapFlag, type Role, Tab
 import type { TimeWishes } from '../values/decide-time.js'
 import { type IsMark, markTestOf } from '../values/missing-marks.js'
 import { isNoValue } from '../values/read-number.js'
+import { parseStart } from '../values/read-time.js'
 import { cellReaderOf, DATA_TYPES, type ReadCell, readLineValue, UNCHANGED } from './data-types.js'
 import type { AnnotatedColumn } from './parse-annotations.js'
 
@@ -75,6 +76,8 @@ export class AnnotatedTable {
       if ((value === undefined || this.#isUnread(value, columns[at])) && !this.#isMissing(text)) {
         return `${columns[at].name} does not fit its data type ${spell(columns[at])}`
       }
+      if (this.#lacksZone(text, at))
+        return `${columns[at].name} has no zone; end it with Z or an offset, or add the line #timezone`
       cells[at] = value ?? null
     }
     return cells
@@ -83,6 +86,14 @@ export class AnnotatedTable {
   #isUnread(value: Cell, { role }: AnnotatedColumn): boolean {
     if (this.#options.influxWrite === undefined || typeof value !== 'string') return false
     return role !== null && 'type' in role && role.type !== null && role.type !== 'string'
+  }
+
+  /** `influx write` has no flag for the zone. As in the original, only a layout of Go implies UTC. */
+  #lacksZone(text: string, at: number): boolean {
+    if (this.#options.influxWrite === undefined || this.heading.zone !== undefined || text.endsWith('Z')) return false
+    const isPlainTime = this.#columns[at].role?.kind === 'time' && this.#readers[at] === UNCHANGED
+    const written = isPlainTime ? parseStart(text) : null
+    return Boolean(written?.date) && written!.offsetMinutes === null
   }
 
   #isMissing(text: string): boolean {

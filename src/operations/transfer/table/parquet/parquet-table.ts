@@ -133,7 +133,7 @@ export class ParquetTable implements PointTable {
     const { time: wishes } = this.#options
     const times = this.#layout.times.map((index) => this.#columns[index])
     const [{ type, value }] = times
-    this.isLocal = this.#zone === '' && !['DATE', 'TIMESTAMP WITH TIME ZONE'].includes(type) && isInstantType(type)
+    this.isLocal = this.#zone === '' && type !== 'TIMESTAMP WITH TIME ZONE' && isInstantType(type)
     if (times.length === 1 && isInstantType(type)) return
     const profile = new TimeProfile(wishes.format)
     if (times.length === 1 && isNumberType(type)) {

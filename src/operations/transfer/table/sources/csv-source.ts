@@ -3,6 +3,7 @@
  * after the other, as the `influx` shell and InfluxDB 2 write them.
  */
 
+import { unescapeFormula } from '../../../../client/text/spreadsheet-formula.js'
 import { openInput } from '../../open-input.js'
 import type { AnnotationOptions } from '../annotations/annotated-table.js'
 import { hasShorthand, isAnnotation } from '../annotations/parse-annotations.js'
@@ -26,6 +27,8 @@ export interface CsvSourceOptions extends Omit<AnnotationOptions, 'remarks'>, Na
   readonly headingLine: number | null
   /** Whether `hyperbyte export` wrote a file with these columns; its dialect is known. */
   readonly isExported: (names: readonly string[]) => boolean
+  /** The sidecar file says that the export has put apostrophes before formulas. */
+  readonly areFormulasEscaped?: boolean
   /** null = no limit from the user. */
   readonly rowsPerBlockMax: number | null
 }
@@ -58,7 +61,7 @@ export class CsvSource implements TableSource {
     this.#options = options
     this.#encoding = encoding
     const exported = new CsvCutter(EXPORT_DIALECT, () => {}).push(start, isWhole)
-    const exportedNames = (exported.rows[0] ?? []).map(String)
+    const exportedNames = (this.#unescape(exported.rows)[0] ?? []).map(String)
     if (isExported(exportedNames)) {
       this.#dialect = EXPORT_DIALECT
       this.#firstLine = exported.lines[1] ?? Number.POSITIVE_INFINITY
@@ -66,7 +69,8 @@ export class CsvSource implements TableSource {
       this.isPointExpected = true
       return
     }
-    const { rows, lines, firstLine, ...dialect } = findDialect(start, isWhole, separator)
+    const { rows: sample, lines, firstLine, ...dialect } = findDialect(start, isWhole, separator)
+    const rows = this.#unescape(sample)
     this.#dialect = dialect
     this.isPointExpected = dialect.separator === ','
     if (options.influxWrite !== undefined || isAnnotated(rows)) {
@@ -120,7 +124,7 @@ export class CsvSource implements TableSource {
     }
     const table = new TableRows(rules, refuse)
     for await (const { rows, lines, isLastOpen } of this.#cut(cutter, path)) {
-      for (const [index, row] of rows.entries()) {
+      for (const [index, row] of this.#unescape(rows).entries()) {
         if (lines[index] < this.#firstLine) continue
         const isOpen = isLastOpen && index === rows.length - 1
         table.add({ cells: row, line: lines[index], isOpen })
@@ -128,6 +132,11 @@ export class CsvSource implements TableSource {
       yield* table.take(false)
     }
     yield* table.take(true)
+  }
+
+  #unescape<Row extends readonly Cell[]>(rows: readonly Row[]): readonly (Row | Cell[])[] {
+    if (!this.#options.areFormulasEscaped) return rows
+    return rows.map((row) => row.map((cell) => (typeof cell === 'string' ? unescapeFormula(cell) : cell)))
   }
 
   async *#cut(cutter: CsvCutter, path: string) {

@@ -35,9 +35,6 @@ export interface TimeWishes {
 
 const NUMBER = /^\s*[-+]?\d+(?:[.,]\d*)?\s*$/
 
-/** Only `influx write` says this, because `import` stops at such times. */
-export const UTC_ASSUMED = 'times without a zone are read as UTC; --timezone Europe/Zurich reads them as local times'
-
 /** Dates of digits only, by their length. Some of them are also likely times since 1970. */
 const COMPACT_DATES = (
   [
@@ -76,7 +73,7 @@ export class TimeProfile {
   #openText = ''
   /** The numbers that look like times in this unit, when the column is of another one. */
   readonly #likely = TIMED_UNITS.map(() => ({ count: 0, least: Number.POSITIVE_INFINITY, lines: [] as number[] }))
-  /** Whether a time names no zone. */
+  /** Whether a time or a bare date names no zone. */
   #isLocal = false
   /** The first cell that is no time. */
   #other: { readonly text: string; readonly line: number } | null = null
@@ -134,7 +131,7 @@ export class TimeProfile {
       if (text.trim() !== '') this.#other ??= { text, line }
       return false
     }
-    if (written!.clockNs !== null && written!.offsetMinutes === null) this.#isLocal = true
+    if (written!.offsetMinutes === null) this.#isLocal = true
     const end = PERIOD_OR_OFFSET.exec(text)?.[1]
     if (end !== undefined) this.#offsetsOrEnds.set(end, text)
     this.#textCount++
