@@ -1,15 +1,18 @@
 /** Many clients ask a server with `memory.limit = "512m"` for large responses, and read nothing. The figures come from Linux's /proc. */
 
-import { mkdtempSync, readFileSync } from 'node:fs'
+import { mkdtempSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { sumBy } from 'es-toolkit'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { readProcessUsage } from '../../bench/process-files.js'
 import { lastingPort } from '../../support/lasting-port.js'
 import { Random } from '../../support/random.js'
 import { isLongTest, repetitions } from '../../support/repetitions.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
+import { sqlChildrenOf, statusOf } from '../../support/sql-children.js'
 
 const READER_COUNT = repetitions({ short: 16, long: 200 })
 const LIMIT_MIB = 512
@@ -111,13 +114,13 @@ const KINDS = {
 /** The variants take long, and those with long strings come close to the limit. */
 const CASES = Object.entries(KINDS).filter(([kind]) => isLongTest || !/with|Arrow|cursor|metrics/.test(kind))
 
-const proc = (name: string) => `/proc/${server.child.pid}/${name}`
-const peakMib = () => Math.round(Number(/VmHWM:\s*(\d+)/.exec(readFileSync(proc('status'), 'utf8'))![1]) / 1024)
-const cpuTicks = () =>
-  readFileSync(proc('stat'), 'utf8')
-    .split(' ')
-    .slice(13, 15)
-    .reduce((sum, n) => sum + Number(n), 0)
+const children = () => sqlChildrenOf(server.child.pid!)
+/** Adds the two peaks, which need not be at the same time. A child shares the pages of Node's program with the server. */
+const peakMib = () => {
+  const ofChildren = sumBy(children(), (pid) => statusOf(pid, 'VmHWM') - statusOf(pid, 'RssFile'))
+  return Math.round((statusOf(server.child.pid!, 'VmHWM') + ofChildren) / 1024)
+}
+const cpuTicks = () => 100 * sumBy([server.child.pid!, ...children()], (pid) => readProcessUsage(pid)?.cpuSeconds ?? 0)
 
 const isAnswered = (socket: Socket) => socket.readableLength > 0 || socket.destroyed
 
@@ -143,4 +146,6 @@ test.each(CASES)('%s: the server stays within its limit, and writes get 204', as
   if (isLongTest) console.log(`${kind}: ${peakMib()} MiB`)
   expect([...statuses]).toEqual([204])
   expect(peakMib()).toBeLessThan(LIMIT_MIB)
+  // Each reader of long strings keeps a chunk of 9 MB in the SQL process, so many of them pass its cap.
+  if (kind !== 'SQL with long strings') expect(server.log()).not.toContain('a SQL process has failed')
 })
