@@ -2,8 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { getHeapStatistics } from 'node:v8'
-import { trimAllocators } from '../engine/index.js'
-import { collectGarbage } from './tune-v8.js'
+import { collectGarbage, trimAllocators } from '../engine/index.js'
 
 /** Longer than the writer threads wait for work. */
 const LOOK_MS = 15_000

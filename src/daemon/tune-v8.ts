@@ -2,7 +2,6 @@
 
 import { constants, type PerformanceEntry, PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 
 /** V8 collects young buffers at 32 MiB. With twice this room, thousands of small writes at once take 80 MiB more, and 6 % less time. */
 const ROOM_BYTES_MAX = 48 * 2 ** 20
@@ -82,15 +81,6 @@ export function compileEarly(): void {
 
 function kindOf(entry: PerformanceEntry): number | undefined {
   return (entry as { detail?: { kind: number } }).detail?.kind
-}
-
-let collect: (() => void) | null = null
-
-/** A full collection. It drops the hidden classes that have no live object, and so deoptimises code: call it only when the server is quiet. */
-export function collectGarbage(): void {
-  if (collect === null) setFlagsFromString('--expose-gc')
-  collect ??= runInNewContext('gc') as () => void
-  collect()
 }
 
 export function growthPercentOf(heapBytes: number, memoryBytes: number): number {

@@ -3,6 +3,7 @@
 import { closeSync, fstatSync, readdirSync, writeFileSync } from 'node:fs'
 import { constants } from 'node:os'
 import { HyperbyteError } from '../domain/errors.js'
+import { collectGarbage } from '../domain/work/collect-garbage.js'
 import { Ending } from '../domain/work/ending.js'
 import { type ColumnAppender, VECTOR_ROWS } from '../duckdb/column-appender.js'
 import { Duckdb } from '../duckdb/duckdb.js'
@@ -12,6 +13,8 @@ import { inferParameterTypes, selectChunks } from './run-statement.js'
 
 const PR_SET_PDEATHSIG = 1
 const USAGE_MS = 100
+/** The share of DuckDB's memory that chunks may take after they were used. */
+const GARBAGE_SHARE = 1 / 8
 
 interface Running {
   readonly ending: Ending
@@ -24,6 +27,7 @@ interface Running {
 const running = new Map<number, Running>()
 const opened = Promise.withResolvers<Duckdb>()
 let isUsageDue = false
+let garbageBytes = 0
 
 // Ctrl-C and systemd signal all processes of the server, which first lets its statements end.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {})
@@ -103,6 +107,7 @@ async function select(duckdb: Duckdb, id: number, { statement }: Work & { kind: 
     send({ id, columns, chunk, byteCount })
     columns = undefined
     call.unreadBytes += byteCount
+    addGarbage(duckdb, byteCount)
     await waitUntil(call, () => call.unreadBytes < MESSAGE_BYTES)
   }
   return { columns }
@@ -128,6 +133,14 @@ async function create(duckdb: Duckdb, id: number, { table, part: first }: Work &
   }
   const types = table.columns.map(({ type }) => type)
   await duckdb.append(table.name, types, async () => {}, appendParts, { isOneTransaction: !first.isLast })
+}
+
+/** Only the garbage collector frees a chunk of DuckDB, and V8 does not know its size. So a long result alone would reach the cap. */
+function addGarbage(duckdb: Duckdb, byteCount: number): void {
+  garbageBytes += byteCount
+  if (garbageBytes < GARBAGE_SHARE * duckdb.memoryBytesMax) return
+  garbageBytes = 0
+  collectGarbage()
 }
 
 /** Throws when the request is cancelled. */

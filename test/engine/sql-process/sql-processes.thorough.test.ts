@@ -125,6 +125,12 @@ test('a result that is several times the cap arrives whole, in chunks of a megab
   expect(row).toBe(40_000)
 })
 
+test('the chunks that were sent leave room for a sort that takes all memory of DuckDB', async () => {
+  const rows = 'SELECT repeat(md5(range::VARCHAR), 6) AS s FROM range(300000)'
+  for (const text of ["SELECT lpad(range::VARCHAR, 4400, 'x') FROM range(12000)", `${rows} ORDER BY s LIMIT 250000`])
+    expect((await askSql(db.engine, text)).length).toBeGreaterThan(10_000)
+})
+
 test('a lease drops its tables, also one whose rows have failed', async () => {
   const duckdb = { dataDir: db.dataDir, tempDir: `${db.dataDir}/tmp.sql-`, memoryBytesMax: 2 ** 26, threads: 1 }
   const processes = new SqlProcesses({ duckdb, macros: [], monotonicMs: () => 0, log: console })
