@@ -70,6 +70,8 @@ export async function* readNames(read: Read, column: string | null): Chunks {
       if (pace.isPauseDue) await pace.pause()
     }
     if (column === null && names.size > 0) names.add('_field').add('_measurement')
+    // Outside storage, `keep` leaves no rows of a series without the tag. Only a table without any rows gets the empty name.
+    if (read.selection.rules === 'flux' && names.size > 1) names.delete('')
     let list = await pace.run(sortNames([...names]))
     const isInStorage = read.selection.rules === 'storage'
     if (column === null && (list.length > 0 || isInStorage)) list = ['_start', '_stop', ...list]

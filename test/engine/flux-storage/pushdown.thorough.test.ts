@@ -153,6 +153,21 @@ test('only storage puts the group that lacks a tag last, as in InfluxDB 2.9.1', 
   expect(await hostsWith(BARRIER)).toEqual([' | _value=x; _value=y; _value=z'])
 })
 
+test('a tag that some series lack is listed and keyed as in InfluxDB 2.10.3', async () => {
+  const db = await openTestEngine()
+  onTestFinished(() => db.remove())
+  await db.write('m,host=a f=1 1\nm,host=b,dc=1 f=2 2')
+  const read = 'from(bucket: "db") |> range(start: 0, stop: 1)'
+  const listed = `${read} |> filter(fn: (r) => contains(value: r.host, set: ["a", "b"])) |> keep(columns: ["dc"])`
+  expect(await askFlux(db.engine, `${listed} |> group() |> distinct(column: "dc")`)).toEqual([' | _value=1'])
+  const keyCountsAfter = async (steps: string) => {
+    const script = `${read} |> group(columns: ["dc"]) |> ${steps} |> keys() |> count() |> group() |> keep(columns: ["_value"])`
+    return (await askFlux(db.engine, `${script} |> sort()`))[0].match(/\d/g)
+  }
+  expect(await keyCountsAfter('aggregateWindow(every: 1d, fn: spread)')).toEqual(['2', '3'])
+  expect(await keyCountsAfter('set(key: "k", value: "x") |> spread()')).toEqual(['3', '3'])
+})
+
 test('the plan of a panel has only its read', async () => {
   const db = await openTestEngine()
   onTestFinished(() => db.remove())

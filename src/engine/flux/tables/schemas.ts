@@ -92,7 +92,8 @@ export function withKeyedColumns(table: Table, changed: readonly KeyedColumn[]):
     const index = indexOf(table, keyedColumn.name)
     keyedColumns[index < 0 ? keyedColumns.length : index] = keyedColumn
   }
-  return tableOf(keyedColumns)
+  const keepsKey = changed.every(({ name, isKey }) => !isKey && !table.groupKey?.some((each) => each.name === name))
+  return keepsKey && table.groupKey ? { ...tableOf(keyedColumns), groupKey: table.groupKey } : tableOf(keyedColumns)
 }
 
 /** Puts the bounds into the key. Those that it lacks become its last columns. */

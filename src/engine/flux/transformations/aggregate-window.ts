@@ -16,6 +16,7 @@ import type { Cell } from '../table.js'
 import { compareCells } from '../tables/cells.js'
 import { chunkOf } from '../tables/chunks.js'
 import {
+  boundColumns,
   dataColumn,
   indexOf,
   isInKey,
@@ -118,7 +119,9 @@ function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: 
   const tiedEnd = timeSource === '_start' && !isTiling(windows) ? windows.cover(bounds.startNs).end : null
   return (table, memory) => {
     const timeIndex = requireColumn(table, '_time', ['time'])
-    const { output: reduced, reducer, rowOf } = bindReduction(reduction, withBounds(table, bounds))
+    // Flux fuses only the sums. For other functions it runs `window`, which makes the key anew from the columns.
+    const windowed = isSumLike(reduction) ? withBounds(table, bounds) : withKeyedColumns(table, boundColumns(bounds))
+    const { output: reduced, reducer, rowOf } = bindReduction(reduction, windowed)
     const time = dataColumn('_time', 'time')
     const others = keyedColumnsOf(reduced).filter(({ name }) => name !== '_time')
     const output = isSumLike(reduction) ? tableOf([time, ...others]) : withKeyedColumns(reduced, [time])
