@@ -732,7 +732,7 @@ export const OPTIONS = {
       Math.min(memoryShare(1 / 4, 0, 64 * GIB)(machine), memoryShare(3 / 8, 0, TIB)(machine) - 128 * MIB),
     defaultText: 'a quarter of memory.limit, at most 64g; less below 1g, down to 64m',
     scope: 'start',
-    text: 'Memory of the query engine. Larger queries use temporary files in the data directory, at most a quarter of its free space. Strings of many kilobytes need at least 256m.',
+    text: 'Memory of the query engine. Larger queries use temporary files in the data directory, at most a quarter of its free space. Strings of many kilobytes need at least 256m. The SQL process has as much of its own, and is killed above 1.5 times this plus 48m.',
   }),
   'duckdb.threads': option<number>({
     parser: integer({ min: 1, max: 256 }),

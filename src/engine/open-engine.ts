@@ -22,8 +22,8 @@ import { makeDirectory } from './domain/disk/make-directory.js'
 import { makePrivateDirectory } from './domain/disk/private-directory.js'
 import { HyperbyteError } from './domain/errors.js'
 import { shell } from './domain/text/shell.js'
-import { duckdbLibrary } from './duckdb/duckdb-library.js'
 import { openDuckdbs } from './duckdb/open-duckdbs.js'
+import { requireProcessor } from './duckdb/require-processor.js'
 import type { Engine } from './engine.js'
 import { isLevelError, translateLevelError } from './leveldb/open-leveldb.js'
 import { LocalEngine } from './local-engine.js'
@@ -53,8 +53,8 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
     const text = `${dataDir} belongs to a node of a cluster: start it with --cluster, and use --host in other commands; hyperbyte cluster forget makes it a single node`
     throw new HyperbyteError('conflict', text, { hint: 'start the node with the same --cluster address as before' })
   }
-  // If DuckDB cannot load, nothing has changed yet, and the last release still opens the directory.
-  duckdbLibrary()
+  // Large reads need DuckDB. If it cannot run here, nothing has changed yet, and the last release still opens the directory.
+  requireProcessor()
   checkWritable(dataDir)
   await makePrivateDirectory(dataDir)
   await makeDirectory(dataFolderOf(dataDir))

@@ -69,9 +69,11 @@ describe('a start', () => {
     expect([...files, ...modules].filter((name) => HEAVY.test(name) || /\.(map\.gz|node)$/.test(name))).toEqual([])
   })
 
-  test('a command on a data directory loads both native libraries', async () => {
+  test('a command on a data directory loads LevelDB, but not DuckDB', async () => {
     const { files } = await loadedBy(['db', 'create', 'db', '--data-dir', 'data'])
-    expect(files.filter((name) => HEAVY.test(name) && name.endsWith('.node'))).toHaveLength(2)
+    expect(files.filter((name) => HEAVY.test(name) && name.endsWith('.node'))).toEqual([
+      expect.stringContaining('classic-level'),
+    ])
   })
 })
 

@@ -1,7 +1,6 @@
 /**
  * Loads DuckDB's Node library at the first call. It uses `require`, because `import` reads all files of a CommonJS
- * package a second time to find the exported names. That would take 0.22 s of processor time instead of 0.08 s at every
- * start.
+ * package a second time to find the exported names. That would take 0.22 s of processor time instead of 0.08 s.
  */
 
 import { createRequire } from 'node:module'
@@ -19,6 +18,10 @@ export function duckdbLibrary(): typeof import('@duckdb/node-api') {
     library = require('@duckdb/node-api') as typeof import('@duckdb/node-api')
   }
   return library
+}
+
+export function isDuckdbLoaded(): boolean {
+  return library !== undefined
 }
 
 /** Creates an instance in memory. `threads` alone would leave it a second pool for reads, with four threads for each core. */

@@ -20,7 +20,7 @@ import { CallSlots } from './call-slots.js'
 import type { ColumnAppender } from './column-appender.js'
 import type { ColumnCollector } from './column-collector.js'
 import { type ColumnChunk, ColumnReader } from './column-reader.js'
-import { createDuckdb, duckdbLibrary } from './duckdb-library.js'
+import { createDuckdb } from './duckdb-library.js'
 import { literalPath } from './literal-path.js'
 import { quoteString } from './quote-sql.js'
 
@@ -76,9 +76,8 @@ export class Duckdb {
     this.#slots = new CallSlots(options.runsUserSql ? QUERY_CALL_COUNT_MAX : BACKGROUND_CALL_COUNT_MAX)
   }
 
-  /** Throws when DuckDB's library cannot be loaded. The first statement creates the instance, which takes 20 ms. */
+  /** The first statement loads the library and creates the instance, which takes 0.1 s. */
   static async open(options: DuckdbOptions): Promise<Duckdb> {
-    duckdbLibrary()
     return new Duckdb(options)
   }
 

@@ -3,6 +3,7 @@
 import { closeSync, fstatSync, readdirSync, writeFileSync } from 'node:fs'
 import { constants } from 'node:os'
 import { HyperbyteError } from '../domain/errors.js'
+import { callLibc } from '../domain/work/call-libc.js'
 import { collectGarbage } from '../domain/work/collect-garbage.js'
 import { Ending } from '../domain/work/ending.js'
 import { type ColumnAppender, VECTOR_ROWS } from '../duckdb/column-appender.js'
@@ -11,7 +12,7 @@ import { SQL_TYPE } from '../duckdb/sql-type.js'
 import { type Answer, bytesOf, MESSAGE_BYTES, type Request, type TablePart, type Usage, type Work } from './messages.js'
 import { inferParameterTypes, selectChunks } from './run-statement.js'
 
-const PR_SET_PDEATHSIG = 1
+const PR_SET_PDEATHSIG = 1n
 const USAGE_MS = 100
 /** The share of DuckDB's memory that chunks may take after they were used. */
 const GARBAGE_SHARE = 1 / 8
@@ -38,9 +39,7 @@ if (process.platform === 'linux') prepareOnLinux()
 
 function prepareOnLinux(): void {
   // The kernel sends this signal when the server dies, also while DuckDB blocks the event loop.
-  const prctl = { arguments: ['i32', 'u64'], return: 'i32' } as const
-  const libc = process.getBuiltinModule('node:ffi')?.dlopen(null, { prctl })
-  libc?.functions.prctl(PR_SET_PDEATHSIG, BigInt(constants.signals.SIGKILL))
+  callLibc('prctl', PR_SET_PDEATHSIG, BigInt(constants.signals.SIGKILL))
   // LevelDB opens its files without O_CLOEXEC. Once they are deleted, an inherited descriptor would keep their space.
   attempt(() => {
     const inherited = readdirSync('/proc/self/fd').map(Number)

@@ -15,7 +15,7 @@ import type { Answer, Control, Usage, Work } from './messages.js'
 const ENTRY = new URL('../../../bin/sql-process.js', import.meta.url)
 const isProgramUnchanged = watchProgram(new URL('../bundle/sql-child.js', ENTRY))
 /** V8 frees the buffers of sent chunks when it collects its young generation, so that is small. */
-const NODE_FLAGS = ['--max-semi-space-size=2', '--disable-warning=ExperimentalWarning']
+const NODE_FLAGS = ['--max-semi-space-size=2']
 
 /** The answers to one request. */
 export class Call {

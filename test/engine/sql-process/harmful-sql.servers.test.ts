@@ -178,6 +178,7 @@ test('DuckDB adds few threads to a child, which has no file or secret of the ser
   })
   // One thread reads, and one belongs to the allocator.
   expect(statusOf(child, 'Threads') - Number(ofNode)).toBeLessThanOrEqual(2)
+  expect(readFileSync(`/proc/${server.pid}/maps`, 'utf8')).not.toContain('duckdb')
   const files = readdirSync(`/proc/${child}/fd`).map((fd) => readlinkSync(`/proc/${child}/fd/${fd}`))
   expect(files.filter((file) => file.startsWith(server.dataDir))).toEqual([])
   expect(read('environ')).not.toContain('hidden')

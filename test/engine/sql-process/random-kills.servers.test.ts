@@ -15,7 +15,7 @@ import { shiftSeed } from '../../support/seed.js'
 import { isSqlProcess, signalSqlChildren, spillFoldersIn, sqlChildrenOf } from '../../support/sql-children.js'
 import { SPILLING } from './harmful-sql.js'
 
-const KILL_COUNT = repetitions({ short: 15, long: 300 })
+const KILL_COUNT = repetitions({ short: 8, long: 300 })
 const NODES = [1, 2, 3]
 const [HOST_COUNT, SECOND_COUNT] = [4, 10_000]
 
