@@ -1,5 +1,5 @@
 /**
- * `npm run bench`: our server against a real InfluxDB 1.12.4 on this machine, by turns, on the same loads and queries. Prints
+ * `npm run bench`: our server against a real InfluxDB 1.13.2 on this machine, by turns, on the same loads and queries. Prints
  * one table and leaves every figure in bench-results/. Needs Linux and the programs of the peers; only ever talks to servers
  * it has started itself.
  */

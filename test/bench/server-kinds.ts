@@ -1,5 +1,5 @@
 /**
- * How each server is started and asked: InfluxDB 1.12.4 with its default limits and the tsi1 index, InfluxDB 2.9.1 and
+ * How each server is started and asked: InfluxDB 1.13.2 with its default limits and the tsi1 index, InfluxDB 2.10.3 and
  * VictoriaMetrics with their defaults, and ours. All take the writes of InfluxDB 1.x. Environment variables name the peers' programs.
  */
 import { spawnSync } from 'node:child_process'
@@ -59,7 +59,7 @@ export function influxd(name: string): ServerKind {
     ...INFLUXQL,
     command({ folder, dataDir, port, purpose }) {
       if (!INFLUXD_1)
-        throw new Error('set HYPERBYTE_INFLUXD1 to the influxd of InfluxDB 1.12.4, or pass --skip-influxd')
+        throw new Error('set HYPERBYTE_INFLUXD1 to the influxd of InfluxDB 1.13.2, or pass --skip-influxd')
       const configPath = join(folder, 'influxd.toml')
       writeFileSync(configPath, influxdConfig(dataDir, port, purpose))
       return { file: INFLUXD_1, args: ['-config', configPath], env: {} }
@@ -68,7 +68,8 @@ export function influxd(name: string): ServerKind {
 }
 
 export function influxd2(): ServerKind {
-  if (!INFLUXD_2) throw new Error('set HYPERBYTE_INFLUXD2 to the influxd of InfluxDB 2.9.1, or leave it out of --peers')
+  if (!INFLUXD_2)
+    throw new Error('set HYPERBYTE_INFLUXD2 to the influxd of InfluxDB 2.10.3, or leave it out of --peers')
   return {
     name: 'influxd2',
     hasStallProbe: false,
