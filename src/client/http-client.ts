@@ -110,6 +110,7 @@ export class HttpClient implements Target {
   readonly #request: typeof import('undici').request
   #hostIndex = 0
   #isRateLimited = false
+  #isMaintenance = false
   #silentNodes = ''
   #pin: NodePin | null = null
   #closing: Promise<void> | null = null
@@ -152,6 +153,10 @@ export class HttpClient implements Target {
   /** Passes all further requests through `retry`, to which the 502 of a proxy is an error. Only for a client that changes nothing. */
   repeatWith(retry: <T>(request: () => Promise<T>) => Promise<T>): void {
     this.#retry = retry
+  }
+
+  beginMaintenance(): void {
+    this.#isMaintenance = true
   }
 
   /** The node that the client stays with, if there is one. */
@@ -333,7 +338,7 @@ export class HttpClient implements Target {
 
   async *readColumns(call: ReadCall): AsyncGenerator<PointColumns> {
     const { text, database, types, signal } = call
-    const search = new URLSearchParams({ db: database, epoch: 'ns', chunked: 'true', ...this.#consistency })
+    const search = new URLSearchParams({ db: database, epoch: 'ns', chunked: 'true', ...this.#reading })
     if (!call.readsRollups) search.set('rollups', 'off')
     const answer = await this.#call({
       method: 'POST',
@@ -427,14 +432,15 @@ export class HttpClient implements Target {
     return this.#options.hosts[this.#hostIndex]
   }
 
-  get #consistency(): Record<string, string> {
-    const { readConsistency } = this.#options
-    return readConsistency === undefined ? {} : { consistency: readConsistency }
+  /** The parameters that all queries have. */
+  get #reading(): Record<string, string> {
+    const { readConsistency: consistency } = this.#options
+    return { ...(consistency && { consistency }), ...(this.#isMaintenance && { maintenance: 'true' }) }
   }
 
   async #query(call: QueryCall, isChunked: boolean): Promise<Answer> {
     const { text, isSql, database, retentionPolicy, epoch, paramsJson, isPretty, chunkRowCount = 0, signal } = call
-    const search = new URLSearchParams(this.#consistency)
+    const search = new URLSearchParams(this.#reading)
     if (database !== '') search.set('db', database)
     if (retentionPolicy !== '') search.set('rp', retentionPolicy)
     if (epoch !== '') search.set('epoch', epoch)
@@ -466,7 +472,7 @@ export class HttpClient implements Target {
     const answer = await this.#call({
       method: 'POST',
       path,
-      search: new URLSearchParams({ ...this.#consistency, ...(isStoredOnly && { rollups: 'off' }) }),
+      search: new URLSearchParams({ ...this.#reading, ...(isStoredOnly && { rollups: 'off' }) }),
       headers: { 'content-type': 'application/json', accept: 'text/csv' },
       body: JSON.stringify({
         query: text,

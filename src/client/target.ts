@@ -30,6 +30,8 @@ export interface Target {
   writeColumns(call: ColumnWriteCall): Promise<number>
   /** Writes rows in memory to disk, for a directory that was opened without a WAL. A server does nothing: its writes are durable. */
   flush(): Promise<void>
+  /** From now on, the queries of an admin also read a database that is being restored, and a server that takes part in a move. */
+  beginMaintenance(): void
   /** May be called several times. A directory first flushes its rows in memory. */
   close(): Promise<void>
   /** Only a data directory has it. Use `tasksOf`. */

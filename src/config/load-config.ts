@@ -402,10 +402,10 @@ function checkTogether(
   origins: Record<ConfigKey, Origin>,
   { faults, influxFolders }: Findings,
 ): void {
-  // This check comes before the metadata, so it cannot know that version 2 would turn authentication on.
+  // This check comes before the metadata, so it cannot know that the data directory would turn authentication on.
   const ways =
     influxFolders === undefined
-      ? 'turn authentication on (http.auth-enabled = true, also on a server that stands in for InfluxDB 2), or set --insecure (http.insecure = true)'
+      ? 'turn authentication on (http.auth-enabled = true, also for a data directory that turns it on by itself), or set --insecure (http.insecure = true)'
       : 'add INFLUXDB_HTTP_AUTH_ENABLED=true with INFLUXDB_ADMIN_USER and INFLUXDB_ADMIN_PASSWORD to the environment, or HYPERBYTE_HTTP_INSECURE=true'
   for (const key of ['http.bind-address', 'postgres.bind-address'] as const) {
     const address = values[key]

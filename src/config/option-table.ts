@@ -102,7 +102,7 @@ export const OPTIONS = {
     parser: boolean,
     default: false,
     scope: 'start',
-    text: 'Require a user for every request, and check their privileges. If it is not set, a server that stands in for InfluxDB 2 turns it on.',
+    text: 'Require a user for every request, and check their privileges. If it is not set, it is on for a data directory that has run with it, also after a restore, and for a server that stands in for InfluxDB 2.',
   }),
   'http.ping-auth-enabled': option<boolean>({
     parser: boolean,

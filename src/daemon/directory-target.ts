@@ -51,6 +51,7 @@ export class DirectoryTarget implements Target {
   readonly engine: Engine
   readonly #nowNs: () => bigint
   readonly #controller = new AbortController()
+  #isMaintenance = false
 
   private constructor(options: EngineOptions, engine: Engine) {
     this.name = options.dataDir
@@ -119,6 +120,10 @@ export class DirectoryTarget implements Target {
     return 0
   }
 
+  beginMaintenance(): void {
+    this.#isMaintenance = true
+  }
+
   flush(): Promise<void> {
     return this.engine.flush()
   }
@@ -153,6 +158,7 @@ export class DirectoryTarget implements Target {
       nowNs: this.#nowNs(),
       limits: NO_LIMITS,
       authorizer: null,
+      isMaintenance: this.#isMaintenance,
       signal: signal === undefined ? this.#controller.signal : AbortSignal.any([signal, this.#controller.signal]),
     }
   }

@@ -46,7 +46,7 @@ export function toHttpSettings(
       isIntoExempt: origins['coordinator.query-timeout'].kind === 'default',
     },
     isAuthEnabled: values['http.auth-enabled'],
-    isAuthByVersion: origins['http.auth-enabled'].kind === 'default',
+    isAuthDefault: origins['http.auth-enabled'].kind === 'default',
     isPingAuthenticated: values['http.ping-auth-enabled'],
     isDebugForAdmins: values['http.pprof-auth-enabled'],
     isQueryLogged: values['data.query-log-enabled'],

@@ -17,8 +17,8 @@ import { zeroCounts } from './metrics/zero-counts.js'
 
 export interface ServiceSettings {
   readonly isAuthEnabled: boolean
-  /** The operator has not set `http.auth-enabled`, so version 2 turns it on. Ask the authenticator for the present state. */
-  readonly isAuthByVersion?: boolean
+  /** The operator has not set `http.auth-enabled`, so the metadata may turn it on. Ask the authenticator for the present state. */
+  readonly isAuthDefault?: boolean
   /** Key of JWT signatures; '' turns bearer tokens off. */
   readonly sharedSecret: string
   /** Request bodies held in memory over all requests; above it writes get 503. */
@@ -61,7 +61,7 @@ export function makeListenerServices(parts: ServerParts, settings: ServiceSettin
     ...parts,
     authenticator: new Authenticator({
       isEnabled: settings.isAuthEnabled,
-      isEnabledByVersion: settings.isAuthByVersion,
+      isDefault: settings.isAuthDefault,
       sharedSecret: settings.sharedSecret,
       meta: () => parts.engine.catalog.meta,
       verify: verifyPassword,

@@ -23,6 +23,7 @@ import { renderConfig } from '../config/render-config.js'
 import { type Engine, type EngineOptions, type MetaState, makePrivateDirectory } from '../engine/index.js'
 import { ServerActivity } from './activity/server-activity.js'
 import { createFirstAdmin } from './auth/create-first-admin.js'
+import { checkDefaultLogins, keepLogins } from './auth/kept-logins.js'
 import { type BannerFacts, renderBanner } from './banner.js'
 import { CertificateRenewal } from './certificate-renewal.js'
 import { ClientRecords } from './clients/client-records.js'
@@ -168,9 +169,11 @@ async function serve(
     await cluster?.start(engine.replica)
     // Databases and users may have changed while this node was down. Without a leader it goes on with those that it knows.
     await Promise.race([cluster?.learnNames(), signals.first])
+    if (context.http.isAuthDefault && !values['http.auth-enabled']) checkDefaultLogins(engine.catalog.meta, values)
     await createFirstAdmin(engine, values, signals, log)
     await options.demo?.writer.writeHistory(engine, signals)
     if (signals.received() !== null) return
+    const marking = values['http.auth-enabled'] ? await keepLogins(engine, cluster !== null) : null
     const background = parts.startServices(engine, values, log)
     const stopReleasing = releaseUnusedMemory()
     try {
@@ -189,6 +192,7 @@ async function serve(
     } finally {
       await stopReleasing()
       await background.close()
+      await marking?.close()
     }
   } finally {
     await cluster?.close()

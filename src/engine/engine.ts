@@ -30,13 +30,14 @@ import type { Replica } from './replica/replica.js'
 import type { FluxEngine } from './requests/flux-request.js'
 import type { SqlEngine } from './sql-query/sql.js'
 import type { StoreRefusals } from './state/row-store.js'
+import type { StateGate } from './state/state-gate.js'
+import type { WritePauses } from './state/write-pauses.js'
 import type { TaskRunner } from './tasks/task-runner.js'
 import type { Tier } from './tier/tier-options.js'
 import type { ContinuousQueryInfo } from './upkeep/continuous-queries.js'
 import type { ScrubProgress } from './upkeep/file-scrub.js'
 import type { DoneMerge, PlannedMerge } from './upkeep/planned-merge.js'
 import type { RetentionControl } from './upkeep/retention.js'
-import type { WritePauses } from './write/write-pauses.js'
 
 /** Points that a write has just stored. They are as durable as the WAL's mode says, and queries see them. */
 export interface StoredPoints {
@@ -144,7 +145,11 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
    */
   freeSeries(): Promise<void>
   /** Of this node. A restore pauses the writes to the databases that it replaces. */
-  readonly pauses: Pick<WritePauses, 'take' | 'list' | 'check' | 'serverPause'>
+  readonly pauses: Pick<WritePauses, 'take' | 'list'>
+  /** Says what the states of this server and its databases admit. */
+  readonly gate: StateGate
+  /** Puts a database into the state `being-restored`, or ends that state. */
+  markRestoring(database: string, isRestoring: boolean): Promise<void>
   readonly moves: Pick<Moves, 'report' | 'layout' | 'tables' | 'metadata' | 'take'>
   /** Notes of the last backups, left by the programs that made them. */
   readonly backups: Pick<BackupNotes, 'add' | 'list'>

@@ -161,6 +161,7 @@ export {
   EMPTY_META_STATE,
   hasAdmin,
   JWT_TOLERANCE_MS,
+  unfinishedRestoresIn,
 } from './metadata/meta-state.js'
 export { DECOY_HASH, decoyOf, hashPassword, SALT_BYTES, verifyPassword } from './metadata/password-hash.js'
 export { COPIES_DATABASE } from './metadata/repair.js'
@@ -178,10 +179,11 @@ export { isSetupAllowed, requireSetupAllowed } from './metadata/setup.js'
 export { heirOf, isSameOwner, loginsOf, tokenAsOwner, userAsOwner } from './metadata/task-owners.js'
 export type { Task, TaskDefinition, TaskOwner, TaskRun } from './metadata/tasks.js'
 export { checkTelegrafRoom, type TelegrafConfig } from './metadata/telegraf-configs.js'
-export { findToken, hasAdminLogin, hasToken } from './metadata/tokens.js'
+export { findToken, hasAdminLogin, hasToken, needsLogins } from './metadata/tokens.js'
 export type { MoveReport } from './move/describe-move.js'
 export type { PolicyLayout, TableLayout } from './move/move-layout.js'
 export type { MoveStep } from './move/moves.js'
+export { type RestoredDatabase, resumeScopes } from './mutations/end-access.js'
 export { ENGINE_COUNTERS, type EngineStats } from './observe/engine-counters.js'
 export type { DatabaseInsight, EngineInsight, StorageInsight } from './observe/engine-insight.js'
 export type { FileFacts, Inspection, LogFacts } from './observe/inspection.js'
@@ -256,6 +258,7 @@ export { refuseInfluxql } from './sql-query/sql-errors.js'
 export type { LogPosition, Run } from './state/feed/position.js'
 export { parsePosition } from './state/feed/position.js'
 export { type Destruction, isMetadataNote, type RedoNote, redoNoteOf } from './state/redo/redo-note.js'
+export { describeRefusal } from './state/state-gate.js'
 export { cutBefore, cutFrom } from './state/views/bucket-cuts.js'
 export { DIGEST_VERSION } from './storage/digest/digest-rows.js'
 export { dataFolderOf } from './storage/files/data-folder.js'
@@ -291,4 +294,3 @@ export {
   splitRecords,
 } from './wal/wal-record.js'
 export { describeUncounted, joinOutcomes } from './write/write-outcomes.js'
-export { describePause } from './write/write-pauses.js'

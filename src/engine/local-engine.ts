@@ -67,6 +67,8 @@ import type { DatabaseRuntime } from './state/database-runtime.js'
 import { EngineState, type EngineStores } from './state/engine-state.js'
 import type { RowStore, StoreRefusals } from './state/row-store.js'
 import type { SliceLocks } from './state/slice-locks.js'
+import type { StateGate } from './state/state-gate.js'
+import type { WritePauses } from './state/write-pauses.js'
 import { TaskRunner } from './tasks/task-runner.js'
 import { ContinuousQueries } from './upkeep/continuous-queries.js'
 import { Flusher } from './upkeep/flusher.js'
@@ -84,7 +86,6 @@ import { SmallWrites } from './write/small-writes.js'
 import type { WritePath } from './write/store-points.js'
 import { writeColumns } from './write/write-columns.js'
 import { writeInCluster } from './write/write-in-cluster.js'
-import { WritePauses } from './write/write-pauses.js'
 import { WriteProofs } from './write/write-proofs.js'
 import { writeSeriesRows } from './write/write-series-rows.js'
 
@@ -100,6 +101,7 @@ export class LocalEngine implements Engine, WritePath {
   readonly #sqlProcesses: SqlProcesses
   readonly #smallWrites = new SmallWrites(this)
   readonly pauses: WritePauses
+  readonly gate: StateGate
   readonly moves: Moves
   readonly proofs: WriteProofs | null
   readonly clickhouse: ClickHouseRows | null
@@ -115,6 +117,8 @@ export class LocalEngine implements Engine, WritePath {
   readonly queryMemory: MemoryBudget
   readonly queryStarts: QueryStarts | undefined
   readonly catalog: Catalog
+  /** It refuses the series and fields of a database whose state admits no lookup. */
+  readonly #clientCatalog: Catalog
   readonly sql: SqlRunner
   readonly tasks: TaskRunner
   readonly flux = new FluxRunner((request) => ({
@@ -138,11 +142,11 @@ export class LocalEngine implements Engine, WritePath {
     const agreement = clickhouse && cluster ? withRowsInClickHouse(cluster, () => this.clickhouse!) : cluster
     const state = new EngineState({ ...given, ...(agreement && { agreement }) }, stores)
     this.#state = state
-    const pauses = new WritePauses(state, monotonicMs)
+    const { pauses, gate } = state
     this.pauses = pauses
+    this.gate = gate
     const deletions = new RowDeletions(state)
     const changes = new MetadataChanges(state, deletions, { isIndexMirrored: clickhouse !== undefined })
-    changes.isReplaced = (database) => pauses.has(database)
     const flusher = new Flusher(state)
     const disk = new DiskRecovery({ state, flusher, changes, deletions })
     this.#deletions = deletions
@@ -151,7 +155,8 @@ export class LocalEngine implements Engine, WritePath {
     this.#disk = disk
     this.clickhouse = clickhouse ? new ClickHouseRows(state, changes) : null
     this.rows = this.clickhouse ?? parquetRows({ state, changes, deletions, disk }, flusher)
-    this.catalog = makeCatalog(state, this.rows)
+    this.catalog = makeCatalog(state, this.rows, () => {})
+    this.#clientCatalog = makeCatalog(state, this.rows, (database) => gate.check('lookup', database))
     const holds: ExpiryHolds = {
       prepare: () => this.repairs.saveBuckets(),
       list: () => [holdsOfViews(state), holdsOfRepairs(state)],
@@ -197,8 +202,7 @@ export class LocalEngine implements Engine, WritePath {
         return target.isView ? pauses.admitChange('view', write) : pauses.admit(target.database, write)
       },
     }
-    // The target of a move gets its deletes as statements.
-    this.#writer = admittingWriter(recordingDeletes(repairParts, writer), pauses, 'copy')
+    this.#writer = admittingWriter(recordingDeletes(repairParts, writer), pauses, 'delete')
     const viewWriter = admittingWriter(writer, pauses, 'view')
     const pauseWrites = (step: PauseStep) => agreement?.pauseWrites(step) ?? pauses.take(step)
     this.proofs = agreement === undefined ? null : new WriteProofs(state, agreement)
@@ -219,7 +223,8 @@ export class LocalEngine implements Engine, WritePath {
       queries,
       resources: queries,
       statistics: this.#statistics,
-      catalog: this.catalog,
+      gate,
+      catalog: this.#clientCatalog,
       locks: state.locks,
       processes,
       openRelation: (request, signal) => this.rows.reader.openRelation(request, signal),
@@ -246,7 +251,10 @@ export class LocalEngine implements Engine, WritePath {
       state,
       propose: (command) => this.#changes.propose(command),
       // The statistics of statements are for those of clients.
-      query: (request) => runQuery(request, { ...this.#stage(request), writer: viewWriter }),
+      query: (asked) => {
+        const request = { ...asked, isMaintenance: true }
+        return runQuery(request, { ...this.#stage(request), writer: viewWriter })
+      },
       writeRows: this.#writer.writeRows,
       castToFloats: (...field) => this.#repairStatements.castToFloats(...field),
       pauseWrites,
@@ -258,7 +266,6 @@ export class LocalEngine implements Engine, WritePath {
       catalog: this.catalog,
       flux: this.flux,
       apply: (command) => this.applyMeta(command),
-      replaced: () => pauses.list().flatMap(({ databases }) => databases),
     })
     this.continuousQueries = new ContinuousQueries({
       state,
@@ -339,7 +346,7 @@ export class LocalEngine implements Engine, WritePath {
     { database, isCopy }: WriteRequest | ColumnWriteRequest,
     write: () => Promise<WriteOutcome>,
   ): Promise<WriteOutcome> {
-    return this.#state.reserve.stalls.guard(() => this.pauses.admit(database, write, isCopy ? 'copy' : 'client'))
+    return this.#state.reserve.stalls.guard(() => this.pauses.admit(database, write, isCopy ? 'copy' : 'write'))
   }
 
   #confirmed(write: () => Promise<WriteOutcome>, consistency?: AskedConsistency): Promise<WriteOutcome> {
@@ -365,14 +372,15 @@ export class LocalEngine implements Engine, WritePath {
     })
   }
 
-  #stage({ authorizer }: QueryRequest | FluxRequest): QueryStage {
+  #stage({ authorizer, isMaintenance }: QueryRequest | FluxRequest): QueryStage {
     const { options, duckdbs, idleness } = this.#state
     idleness.wake()
     return {
       agreement: options.agreement,
       rows: this.rows,
       log: options.log,
-      catalog: narrowCatalog(this.catalog, authorizer?.tag),
+      gate: this.gate,
+      catalog: narrowCatalog(isMaintenance ? this.catalog : this.#clientCatalog, authorizer?.tag),
       writer: this.#writer,
       queries: this.#queries,
       views: this.views,
@@ -432,6 +440,12 @@ export class LocalEngine implements Engine, WritePath {
 
   applyMeta(command: MetaCommand): Promise<void> {
     return this.#writer.applyMeta(command)
+  }
+
+  async markRestoring(database: string, isRestoring: boolean): Promise<void> {
+    // A node of a cluster may lag, so only a single server can tell that nothing changes.
+    if (this.#isInCluster || isRestoring || this.database(database)?.isRestoring)
+      await this.applyMeta({ kind: 'mark-restoring', database, isRestoring })
   }
 
   get #isInCluster(): boolean {

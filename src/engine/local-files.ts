@@ -100,6 +100,7 @@ export class LocalFiles implements FileStore {
 
   async checkpoint(silentNodes: readonly number[] = [], repository: string | null = null): Promise<Checkpoint> {
     const { state, changes, flusher } = this.#parts
+    state.gate.check('backup')
     const leave = await state.locks.enterWithin(touchesAll, SLICE_WAIT_MS_MAX)
     try {
       // Without a WAL a checkpoint contains only the rows in Parquet files.

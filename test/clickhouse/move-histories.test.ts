@@ -18,11 +18,13 @@ const STEPS = [
   'step=lay-out',
   'target /write',
   'step=pause',
-  'step=retire',
+  'step=freeze',
   'source /api/v1/move?part=metadata',
   'step=install',
   'target /api/v1/move?part=metadata',
+  'step=commit',
   'target /api/v1/move?step=release',
+  'step=retire',
 ]
 const MEASUREMENTS = ['cpu', 'a b,c', '°C']
 
@@ -210,7 +212,7 @@ test.each(seedsFrom(1, repetitions({ short: 4, long: 100 })))('history %i', asyn
   // Consecutive seeds cover all steps. A kill may find its step passed, and the move then simply ends.
   const kills = [(seed * 3) % STEPS.length, random.below(STEPS.length), random.below(STEPS.length)]
   let outcome = { exit: null as number | null, stderr: '' }
-  for (const step of [...kills.sort(), ...Array(8).fill(null)]) {
+  for (const step of [...kills.sort((a, b) => a - b), ...Array(8).fill(null)]) {
     const moment = random.pick(['before', 'after'])
     const rule: KillRule = (request, now) => step !== null && now === moment && request.includes(STEPS[step])
     outcome = await site.move(['--cut-over', '--yes', '--max-pause', '2m'], rule)

@@ -99,7 +99,7 @@ test('the target has the version, the logins as they last were, and the history 
 test('after a kill in the pause, --abort needs no state: it frees the source and empties the target, and a new move succeeds', async () => {
   const { site, write, operator } = await openSolar()
   const flags = ['--cut-over', '--yes', '--max-pause', '2m']
-  await site.move(flags, (request, moment) => moment === 'after' && request.includes('step=retire'))
+  await site.move(flags, (request, moment) => moment === 'after' && request.includes('step=commit'))
   expect(await write('source', operator, 'probe v=1 1')).toBe(503)
   await site.loseState()
   const aborted = await site.move(['--abort', '--yes'])

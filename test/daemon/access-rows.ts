@@ -125,6 +125,7 @@ const HTTP = `
   401 401 401 403 403 404  POST /api/v1/cluster
   401 401 401 403 403 200  GET /api/v1/tokens
   401 401 401 403 403 400  POST /api/v1/tokens
+  401 401 401 403 403 400  PATCH /api/v1/tokens
   401 401 401 403 403 404  DELETE /api/v1/tokens
   401 401 401 403 403 200  GET /api/v1/hashes
   401 401 401 200 200 200  GET /api/v1/aliases

@@ -1,14 +1,11 @@
-/** Who may use each route and listener of a server with authentication. A new listener needs a row here. */
+/** The statuses that users get from the routes and listeners of a server with authentication. gates.thorough.test.ts has all other principals. */
 
 import { createHmac } from 'node:crypto'
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { INPUT_KINDS } from '../../src/config/inputs/input-options.js'
-import { CONFIG_KEYS } from '../../src/config/option-table.js'
 import { tokenAdminOf } from '../../src/daemon/auth/token-admin.js'
-import { findRoute, PREFIX_ROUTES, ROUTES } from '../../src/daemon/http/route-table.js'
 import type { TestEngine } from '../engine/open-test-engine.js'
 import { ROWS } from './access-rows.js'
 import { openFilledEngine, openTestPostgres, stateOf, type TestPostgres } from './postgres/open-test-postgres.js'
@@ -17,18 +14,11 @@ import { openFilledEngine, openTestPostgres, stateOf, type TestPostgres } from '
 const CLIENTS = ['no login', 'wrong', 'expired', 'read', 'write', 'admin'] as const
 type Client = (typeof CLIENTS)[number]
 
-/** By the option or section that opens them. Null: users do not log in there. */
-const LISTENERS: Record<string, { outcomes: string; ask: (client: Client) => Promise<unknown> } | null> = {
+/** By the option that opens them. */
+const LISTENERS: Record<string, { outcomes: string; ask: (client: Client) => Promise<unknown> }> = {
   'http.bind-address': { outcomes: '401 401 401 200 403 200', ask: (client) => selectWithPassword(client) },
   'http.bind-socket': { outcomes: '401 401 401 200 403 200', ask: (client) => selectWithPassword(client, socketPath) },
   'postgres.bind-address': { outcomes: '28P01 28P01 28P01 ok 3D000 ok', ask: selectOverPostgres },
-  // Nodes prove that they know cluster.secret.
-  'cluster.bind-address': null,
-  // These protocols have no login, so other machines reach them only with `insecure = true`.
-  udp: null,
-  graphite: null,
-  collectd: null,
-  opentsdb: null,
 }
 
 const SECRET = 's'.repeat(32)
@@ -95,31 +85,15 @@ async function outcomesOf(ask: (client: Client) => Promise<unknown>): Promise<st
   return outcomes.join(' ')
 }
 
-test('every method of every route has a row, and so has every listener', () => {
-  const missing = [...ROUTES, ...PREFIX_ROUTES].flatMap(([place, route]) => {
-    const rows = ROWS.filter(({ target }) => findRoute(target.split('?')[0]) === route)
-    const own = rows.filter(({ target }) => target.split('?')[0] === place || PREFIX_ROUTES.has(place))
-    const methods = route.methods.filter((name) => name !== 'OPTIONS' && own.every(({ method }) => method !== name))
-    return methods.map((method) => `${method} ${place}`)
-  })
-  expect(missing).toEqual([])
-  expect(Object.keys(LISTENERS).sort()).toEqual(
-    [...CONFIG_KEYS.filter((key) => /\.bind-/.test(key)), ...INPUT_KINDS].sort(),
-  )
-})
-
 test.each(ROWS)('$method $target gets $statuses', async (row) => {
   const ask = async (client: Client) => (await send(client, `Bearer ${tokenOf(client)}`, row)).status
   expect(await outcomesOf(ask)).toBe(row.statuses)
 })
 
-test.each(Object.keys(LISTENERS).filter((key) => LISTENERS[key]))(
-  'the listener of %s checks passwords',
-  async (key) => {
-    const { ask, outcomes } = LISTENERS[key]!
-    expect(await outcomesOf(ask)).toBe(outcomes)
-  },
-)
+test.each(Object.keys(LISTENERS))('the listener of %s checks passwords', async (key) => {
+  const { ask, outcomes } = LISTENERS[key]
+  expect(await outcomesOf(ask)).toBe(outcomes)
+})
 
 test.each(['/stats', '/metrics', '/api/v2/buckets'])('%s names only the databases of the user', async (target) => {
   await db.ask('CREATE DATABASE hidden')

@@ -4,6 +4,7 @@ import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { onTestFinished } from 'vitest'
+import { PROTOCOL_VERSION } from '../../src/cluster/transport/requests.js'
 import { type Agreement, type EngineOptions, type MetaCommand, rowsRemovedBy } from '../../src/engine/index.js'
 import type { RowRemoval } from '../../src/engine/metadata/cluster-state.js'
 import { openAt, type TestEngine } from './open-test-engine.js'
@@ -14,6 +15,7 @@ export class TestMembers {
   /** These nodes hear of changes with the next records. */
   readonly late = new Set<number>()
   leader = 1
+  checkQuery: Agreement['checkQuery'] = () => {}
   /** A test that applies the changes itself gets those that the nodes propose. */
   onChange: ((command: MetaCommand) => Promise<void>) | null = null
 
@@ -31,6 +33,12 @@ export class TestMembers {
     })
     await members.at(1).ask('CREATE DATABASE db', '')
     return members
+  }
+
+  /** Does what the leader does once all nodes have this release. */
+  async raiseLevel(): Promise<void> {
+    const { engine } = this.at(1)
+    await engine.applyMeta({ kind: 'raise-level', level: PROTOCOL_VERSION, instance: engine.catalog.instanceId })
   }
 
   /** The first node is 1. */
@@ -96,7 +104,7 @@ export class TestMembers {
         for (let from = 1; from <= this.#engines.length; from++) if (from !== node) await this.bring(node, from)
         return []
       },
-      checkQuery: () => {},
+      checkQuery: (needs) => this.checkQuery(needs),
       checkWrite: () => 'quorum',
       readConsistency: 'one',
       learnChanges: async () => {},

@@ -18,7 +18,7 @@ const [ADMIN, SITE] = ['u=ada&p=correct-horse', 'u=site-a&p=site-a-0123456789abc
 test.each([
   ['source', 503],
   ['restored', 204],
-])('the directory %s keeps the tag of a token, and answers a write with %i', async (dataDir, status) => {
+])('the directory %s has its points, and answers a write with %i', async (dataDir, status) => {
   const cwd = mkdtempSync(path.join(tmpdir(), 'hyperbyte-released-'))
   onTestFinished(() => rmSync(cwd, { recursive: true }))
   execFileSync('tar', ['-xzf', FIXTURE, '-C', cwd])
@@ -27,9 +27,10 @@ test.each([
   const server = await serveBin(['--data-dir', dataDir], { cwd, environment: { HYPERBYTE_HTTP_AUTH_ENABLED: 'true' } })
   onTestFinished(async () => void (await stopServed(server)))
   const sumOf = async (login: string) =>
-    (await (await fetch(`${server.url}/query?db=solar&q=SELECT sum(w) FROM power&${login}`)).json()).results[0]
-      .series[0].values[0][1]
-  expect([await sumOf(ADMIN), await sumOf(SITE)]).toEqual([57, 7])
+    (await (await fetch(`${server.url}/query?db=solar&q=SELECT sum(w) FROM power&maintenance=true&${login}`)).json())
+      .results?.[0].series[0].values[0][1]
+  // A server that has moved answers only an admin's maintenance queries.
+  expect([await sumOf(ADMIN), await sumOf(SITE)]).toEqual(dataDir === 'source' ? [57, undefined] : [57, 7])
   const written = await fetch(`${server.url}/write?db=solar&${ADMIN}`, { method: 'POST', body: 'power w=1' })
   expect(written.status).toBe(status)
 })

@@ -59,6 +59,10 @@ describe.each(['data', 'restored'])('a released server of version 2: %s', (dataD
     const { name: user, id: userID } = await (await as('admin').send('/api/v2/me')).json()
     for (const login of answers.listings['/private/legacy/authorizations'].authorizations)
       Object.assign(login, { user, userID })
+    // A permission for all users names no organization.
+    for (const { permissions } of answers.listings['/api/v2/authorizations'].authorizations)
+      for (const { resource } of permissions)
+        if (resource.type === 'users') for (const key of ['org', 'orgID']) delete resource[key]
     for (const [route, listing] of Object.entries(answers.listings))
       expect(await (await as('admin').send(route)).json(), route).toMatchObject(listing)
   })

@@ -10,6 +10,9 @@ const OUTAGE_MESSAGES = /no leader|ClickHouse at \S+ no response in \d+ s/
 const ATTEMPT_COUNT_MAX = 30
 const RETRY_MS = 500
 
+/** The header Authorization for the servers that need one, by their addresses. */
+export const LOGINS = new Map<string, string>()
+
 /** The rows of each series, by its title. */
 export type Answer = Map<string, Row<Value>[]>
 
@@ -28,11 +31,11 @@ export async function ask(
   url: string,
   db: string,
   statements: readonly string[],
-  { isStoredOnly = false } = {},
+  { isStoredOnly = false, isMaintenance = false } = {},
 ): Promise<Answer[]> {
   if (statements.length === 0) return []
   const body = new URLSearchParams({ db, q: statements.join('; '), ...(isStoredOnly && { rollups: 'off' }) })
-  return answersOf(await post(`${url}/query?epoch=ns`, body), statements)
+  return answersOf(await post(`${url}/query?epoch=ns${isMaintenance ? '&maintenance=true' : ''}`, body), statements)
 }
 
 export async function askSql(url: string, db: string, statement: string, isStoredOnly = false): Promise<Answer> {
@@ -70,7 +73,9 @@ export async function askPostgres(
 /** Repeats the request while a node misses its peers or its ClickHouse, as it does on a busy machine. */
 export async function post(url: string, body: string | URLSearchParams = ''): Promise<Buffer> {
   for (let attempt = 1; ; attempt++) {
-    const response = await fetch(url, { method: 'POST', body, headers: { accept: 'application/x-msgpack' } })
+    const authorization = LOGINS.get(new URL(url).origin)
+    const headers = { accept: 'application/x-msgpack', ...(authorization && { authorization }) }
+    const response = await fetch(url, { method: 'POST', body, headers })
     const bytes = Buffer.from(await response.arrayBuffer())
     const isOutage = response.ok ? OUTAGE_MESSAGES.test(String(bytes)) : OUTAGE_STATUSES.includes(response.status)
     if (isOutage && attempt < ATTEMPT_COUNT_MAX) await sleep(RETRY_MS)

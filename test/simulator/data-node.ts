@@ -44,7 +44,6 @@ import { closedBefore } from '../../src/engine/views/rollup-seams.js'
 import { parquetRows } from '../../src/engine/write/parquet-rows.js'
 import type { WritePath } from '../../src/engine/write/store-points.js'
 import { writeInCluster } from '../../src/engine/write/write-in-cluster.js'
-import { WritePauses } from '../../src/engine/write/write-pauses.js'
 import { writePoints } from '../../src/engine/write/write-points.js'
 import type { WriteProofs } from '../../src/engine/write/write-proofs.js'
 import { testEngineOptions } from '../engine/open-test-engine.js'
@@ -470,7 +469,7 @@ function pathOf(
     turns,
     shardGroups: state.shardGroups,
     locks: state.locks,
-    pauses: new WritePauses(state, state.options.monotonicMs),
+    pauses: state.pauses,
     trustedClock: state.trustedClock,
     closedBefore: (database, policy) => closedBefore(state, database, policy),
     saveShardGroups: () => state.saveShardGroups(),

@@ -32,12 +32,13 @@ export function setDocument({ manifest, tables, check, isPinned }: ShownSet) {
 
 /** The files that a set has, and the data that it lacks. */
 export function contentDocument(manifest: Manifest) {
-  const { clickhouse, missing = [], silentNodes = [] } = manifest
+  const { clickhouse, missing = [], silentNodes = [], unfinished = [] } = manifest
   return {
     files: contentOf(manifest).fileCount,
     clickhouse: clickhouse === undefined ? null : { base: clickhouse.base, shards: clickhouse.weights.length },
     missing_files: missing.map(({ path, reason }) => ({ path, reason })),
     silent_nodes: silentNodes,
+    unfinished_restores: unfinished,
   }
 }
 

@@ -100,6 +100,8 @@ function describeRows(rows: RestoreRowsOutcome): string[] {
     lines.push(`  kept ${buckets} of the target, whose values the set does not cover`)
   }
   for (const text of rows.grants) lines.push(`  gave back a privilege: ${text}`)
+  if (rows.resumedTokens.length > 0)
+    lines.push(`  gave back the scopes of ${formatCounted(rows.resumedTokens.length, 'token')}`)
   for (const text of leftOut) lines.push(`  left out ${text}`)
   return lines
 }
@@ -135,6 +137,7 @@ export function restoredDocument({ place, rowOutcome, elapsedMs, ...outcome }: R
     safety_set: rowOutcome?.safetySet ?? null,
     tokens: outcome.tokens ?? null,
     grants: rowOutcome?.grants ?? null,
+    resumed_tokens: rowOutcome?.resumedTokens ?? null,
     suggested_statements: rowOutcome?.suggestions ?? null,
     resumed: rowOutcome === null ? null : rowOutcome.skippedSlices > 0,
     elapsed_s: Number((elapsedMs / 1000).toFixed(3)),

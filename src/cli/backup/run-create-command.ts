@@ -13,7 +13,7 @@ import type { CreateOptions, CreateOutcome } from '../../operations/backup/creat
 import { ownerOf } from '../../operations/backup/history.js'
 import { type PruneOutcome, pruneRepository } from '../../operations/backup/prune-repository.js'
 import { rememberLogRetention } from '../../operations/backup/repository/log-retention.js'
-import type { Manifest } from '../../operations/backup/repository/manifest.js'
+import { isWhole, type Manifest } from '../../operations/backup/repository/manifest.js'
 import { Repository } from '../../operations/backup/repository/repository.js'
 import { readRoot } from '../../operations/backup/repository/repository-root.js'
 import { toSelection } from '../../operations/backup/selection.js'
@@ -72,8 +72,8 @@ export interface Created {
 export async function runCreateCommand(flags: CreateFlags, program: string): Promise<Created> {
   try {
     const outcome = await create(flags, program)
-    const isWhole = outcome.created.manifest.missing === undefined
-    await writeMetrics(flags, isWhole ? 0 : exitCode('partial'), isWhole ? toFigures(outcome.created) : null)
+    const isSuccess = isWhole(outcome.created.manifest)
+    await writeMetrics(flags, isSuccess ? 0 : exitCode('partial'), isSuccess ? toFigures(outcome.created) : null)
     return outcome
   } catch (error) {
     await writeMetrics(flags, describeFailure(error).exit, null)
@@ -155,6 +155,8 @@ export async function takeSet(
     pace,
     ...own,
   })
+  for (const name of outcome.manifest.unfinished ?? [])
+    pace.warn(`the set is incomplete, because the restore of ${name} has not finished; see hyperbyte debug status`)
   if (!flags['dry-run']) await leaveNote(source, outcome, flags.repo, pace)
   return outcome
 }
@@ -183,14 +185,14 @@ export async function refuseLostRepository(source: BackupSource, { flags, store 
 
 /** The set is complete by now. When the database cannot store the note (a full disk), only warn. */
 export async function leaveNote(source: BackupSource, { manifest }: CreateOutcome, repo: string, pace: BytePace) {
-  const { id, time, type, verified, selection, missing, added } = manifest
+  const { id, time, type, verified, selection, added } = manifest
   const note = {
     id,
     timeNs: parseTimeNs(time),
     repository: placeOf(repo),
     type,
     verified,
-    covers: selection === null && missing === undefined ? 'all' : 'part',
+    covers: selection === null && isWhole(manifest) ? 'all' : 'part',
     byteCount: contentOf(manifest).byteCount,
     addedByteCount: added.bytes,
   } as const

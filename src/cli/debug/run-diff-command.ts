@@ -105,9 +105,12 @@ interface DiffRun {
   readonly signal: AbortSignal
 }
 
+/** A comparison is also the way back from a move, whose closed server answers no other query. */
 function onSide<T>(side: string, flags: DiffFlags, run: (target: Target) => Promise<T>): Promise<T> {
-  if (isPath(side)) return withTarget({ ...flags, 'data-dir': side }, run)
-  return withTarget(flagsOfSide(side, flags), run)
+  return withTarget(isPath(side) ? { ...flags, 'data-dir': side } : flagsOfSide(side, flags), (target) => {
+    target.beginMaintenance()
+    return run(target)
+  })
 }
 
 async function compare({ a, b, flags, print, signal }: DiffRun): Promise<DiffReport> {

@@ -36,6 +36,7 @@ export const SEE_ALSO: Readonly<Record<string, readonly string[]>> = {
   'cq run': ['cq list', ...CONNECTING],
   'db create': ['db list', 'user grant', ...CONNECTING],
   'db drop': ['db list', 'backup'],
+  'db end-restore': ['restore', 'debug status'],
   'db list': ['db create', 'user list', ...CONNECTING],
   'debug bundle': ['debug status', 'doctor'],
   'debug cardinality': ['debug types', 'top'],

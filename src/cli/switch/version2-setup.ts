@@ -4,9 +4,9 @@
  */
 
 import type { LoadedConfig } from '../../config/loaded-config.js'
+import { userIdOf } from '../../daemon/auth/permissions.js'
 import { checkSetup, makeFirstLogins, type SetupRequest } from '../../daemon/auth/set-up.js'
 import { randomId } from '../../daemon/auth/token-value.js'
-import { userIdOf } from '../../daemon/http/v2/user-ids.js'
 import {
   bucketIdOf,
   type Engine,

@@ -5,8 +5,8 @@ import type { MetaState, MoveReport, PolicyLayout, TableLayout } from '../../eng
 export const MOVE_PATH = '/api/v1/move'
 
 export interface ServerReport extends MoveReport {
-  /** When clients need a login. */
-  readonly logins: 'always' | 'never' | 'on-version-2'
+  /** The value of `http.auth-enabled`; null if it is not set. */
+  readonly authSetting: boolean | null
 }
 
 /** By the parameter `part`. */

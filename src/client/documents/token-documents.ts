@@ -58,6 +58,8 @@ export interface TokenOrder extends TokenDetails {
 export interface TokenDocument {
   readonly name: string
   readonly scopes: readonly string[]
+  /** They have ended with a DROP DATABASE, until a restore undoes it. */
+  readonly suspended_scopes?: readonly string[]
   readonly tag?: TokenTag
   /** Databases of the scopes that do not exist. */
   readonly missing_databases: readonly string[]
@@ -78,15 +80,23 @@ export interface CreatedTokens {
   readonly is_auth_enabled?: boolean
 }
 
+export interface ListedTokens extends Pick<CreatedTokens, 'is_auth_enabled'> {
+  readonly tokens: readonly TokenDocument[]
+  /** Why the server would store no token. */
+  readonly creation_refusal?: string
+}
+
 export interface Revocation {
   readonly unconfirmed_nodes: readonly number[]
+  /** The server has moved there, with a copy of the token. */
+  readonly moved_to?: string
   /** The tasks that had the token's rights. `goes_on_as` names a user, or is null for a task that stops. */
   readonly tasks: readonly { readonly id: string; readonly name: string; readonly goes_on_as: string | null }[]
 }
 
 /** The tokens of a server, or of a data directory. */
 export interface TokenAdmin {
-  list(): Promise<{ readonly tokens: readonly TokenDocument[] } & Pick<CreatedTokens, 'is_auth_enabled'>>
+  list(): Promise<ListedTokens>
   create(order: TokenOrder): Promise<CreatedTokens>
   /** Null when there is no such token. */
   revoke(name: string): Promise<Revocation | null>

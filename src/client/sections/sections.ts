@@ -6,10 +6,10 @@ import { clickhouseSection } from './clickhouse-section.js'
 import { continuousQuerySection } from './continuous-query-section.js'
 import { lateTaskSection } from './late-task-section.js'
 import { metadataSection } from './metadata-section.js'
-import { moveSection } from './move-section.js'
 import { repairSection } from './repair-section.js'
 import { safetySection } from './safety-section.js'
 import type { Section } from './section.js'
+import { stateSection } from './state-section.js'
 import { taskSection } from './task-section.js'
 import { tierSection } from './tier-section.js'
 import { viewSection } from './view-section.js'
@@ -25,7 +25,8 @@ const BY_KEY = {
   repairs: repairSection,
   failedSafetyChecks: safetySection,
   metadataShortage: metadataSection,
-  move: moveSection,
+  move: stateSection('Move', 'move'),
+  unfinishedRestores: stateSection('Restores', 'restore'),
 }
 
 type ByKey = typeof BY_KEY

@@ -16,7 +16,7 @@ import type { Message, NodeId } from '../raft/messages.js'
 
 export const PATH_PREFIX = '/cluster/v1'
 /** Versions the meaning of requests and Raft entries; see cluster-level.ts. */
-export const PROTOCOL_VERSION = 11
+export const PROTOCOL_VERSION = 12
 /** The protocol of the oldest release from which a cluster upgrades node by node. */
 export const OLDEST_VERSION = 11
 export const UPGRADE_ADVICE =

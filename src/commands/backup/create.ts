@@ -7,6 +7,7 @@ import { exitCode } from '../../cli/failure/exit-codes.js'
 import { parseDurationFlag } from '../../cli/flags/parse-duration-flag.js'
 import { targetFlags } from '../../cli/open-target.js'
 import { progressFlags } from '../../cli/progress/progress-reporter.js'
+import { isWhole } from '../../operations/backup/repository/manifest.js'
 
 const EXIT_TEXT = `EXIT CODES
   0 done   2 wrong flags   3 the set lacks files that the server cannot read   4 server unreachable, or behind the other nodes   5 not allowed   6 no such database, policy, node or repository   7 --repo holds something else, or has lost its repository
@@ -107,7 +108,7 @@ ${EXIT_TEXT}`
     if (flags.log) {
       const { archivedDocument, describeArchived, runLogCommand } = await import('../../cli/backup/run-log-command.js')
       const archived = await runLogCommand(flags, this.config.version)
-      if (archived.some(({ newSet }) => newSet?.missing !== undefined)) process.exitCode = exitCode('partial')
+      if (archived.some(({ newSet }) => newSet && !isWhole(newSet))) process.exitCode = exitCode('partial')
       if (!flags.quiet) this.log(archived.map(describeArchived).join('\n'))
       return archivedDocument(archived, flags.repo)
     }
@@ -116,7 +117,7 @@ ${EXIT_TEXT}`
       import('../../cli/backup/print-created.js'),
     ])
     const outcome = await runCreateCommand(flags, this.config.version)
-    if (outcome.created.manifest.missing !== undefined) process.exitCode = exitCode('partial')
+    if (!isWhole(outcome.created.manifest)) process.exitCode = exitCode('partial')
     if (!flags.quiet) this.log(describeCreated(outcome, flags))
     return createdDocument(outcome, flags)
   }

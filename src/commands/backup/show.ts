@@ -77,6 +77,7 @@ function headOf({ manifest, check, isPinned }: ShownSet): string[] {
     `check      ${checkText}`,
     ...(manifest.silentNodes ?? []).map((node) => `lacks      points that only node ${node} had: it was unreachable`),
     ...(manifest.missing ?? []).map(({ path, reason }) => `lacks      ${path}, which ${reason}`),
+    ...(manifest.unfinished ?? []).map((name) => `lacks      points of ${name}, whose restore had not finished`),
     ...(labelText.length === 0 ? [] : [`labels     ${labelText.join('  ')}`]),
   ]
 }

@@ -5,14 +5,18 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { confirmDestruction, yesFlag } from '../../cli/confirm-destruction.js'
 import { OperationError } from '../../cli/failure/operation-error.js'
 import { targetFlags, withTarget } from '../../cli/open-target.js'
+import { tokensOf } from '../../cli/with-tokens.js'
 import { listDatabases, listMeasurements } from '../../client/list-schema.js'
 import { runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
+import { counted } from '../../client/text/format-counted.js'
 import { quoteName } from '../../engine/client.js'
+import { isRefused } from '../../operations/retry.js'
 
 export default class DbDrop extends BaseCommand {
   static override summary = 'Drop a database and all its data'
   static override description = `Shows how much would be lost. Asks for confirmation, unless you pass --yes.
+The drop suspends the scopes with which tokens read the database or delete from it. A restore of the database gives them back.
 
 EXIT CODES
   0 dropped   2 not confirmed   4 server unreachable   5 not allowed   6 no such database
@@ -28,9 +32,13 @@ EXIT CODES
     const { flags, args } = await this.parse(DbDrop)
     return await withTarget(flags, async (target) => {
       const measurementCount = await countMeasurements(target, args.name)
-      await confirmDestruction(`drop database ${args.name} with ${measurementCount} measurements`, flags.yes)
+      const tokenCount = await countTokens(target, args.name)
+      const what = `database ${args.name} with ${measurementCount} measurements`
+      const suspension = (verb: string) =>
+        tokenCount === 0 ? '' : `, and ${verb} the scopes of ${counted(tokenCount, 'token')} on it`
+      await confirmDestruction(`drop ${what}${suspension('suspend')}`, flags.yes)
       await runStatement(target, `DROP DATABASE ${quoteName(args.name)}`)
-      this.log(`dropped database ${args.name} with ${measurementCount} measurements`)
+      this.log(`dropped ${what}${suspension('suspended')}`)
       return { schema: 'hyperbyte.db.drop/1', name: args.name, measurements: measurementCount }
     })
   }
@@ -41,4 +49,13 @@ async function countMeasurements(target: Target, database: string): Promise<numb
   const names = await listDatabases(target)
   if (!names.includes(database)) throw new OperationError(`database not found: ${database}`, { exit: 'missing' })
   return (await listMeasurements(target, database)).length
+}
+
+/** InfluxDB has no list of tokens. */
+async function countTokens(target: Target, database: string): Promise<number> {
+  const listed = await (await tokensOf(target))
+    .list()
+    .catch((error) => (isRefused(error) ? null : Promise.reject(error)))
+  const ending = ['read', 'tag_read', 'write'].map((kind) => `${kind}:${database}`)
+  return listed?.tokens.filter(({ scopes }) => scopes.some((scope) => ending.includes(scope))).length ?? 0
 }

@@ -23,8 +23,10 @@ monitor is for /metrics, top --readonly and debug status. backup takes backups, 
 With --tag, the token reads and writes only the series with one of these values of the tag. It can have only read:DB and append:DB,
 and cannot use SQL.
 
+A running server stores a token only if it has authentication, or if http.auth-enabled = false says that it must have none.
+
 EXIT CODES
-  0 created   2 wrong name, scope, tag or value   4 server unreachable   5 not an admin   7 the name or value is in use`
+  0 created   2 wrong name, scope, tag or value, or no authentication   4 server unreachable   5 not an admin   7 the name or value is in use`
   static override examples = [
     '<%= config.bin %> <%= command.id %> porch --allow append:home --expires 365d',
     '<%= config.bin %> <%= command.id %> acme --allow read:solar --tag site=a --tag site=b',
@@ -78,7 +80,7 @@ EXIT CODES
     for (const name of tokens[0].missing_databases) {
       talk.trouble(`warning: the database ${name} does not exist; create it with hyperbyte db create`)
     }
-    if (isChecked === false) talk.trouble('warning: the server checks no token until you set http.auth-enabled')
+    if (isChecked === false) talk.trouble('warning: the server checks no token while http.auth-enabled is false')
     return { schema: 'hyperbyte.token.create/1', tokens }
   }
 }

@@ -35,11 +35,13 @@ EXIT CODES
   }
 }
 
-function noteOf({ is_expired, is_inactive, user, missing_databases, buckets = [], tag }: TokenDocument): string {
+function noteOf(token: TokenDocument): string {
+  const { is_expired, is_inactive, user, missing_databases, suspended_scopes = [], buckets = [], tag } = token
   if (is_expired || is_inactive) return is_expired ? 'expired' : 'inactive'
   return [
     ...pairsOf(tag).map((pair) => `tag ${pair}`),
     ...(user === undefined ? [] : [`user ${user}`]),
+    ...suspended_scopes.map((scope) => `${scope} suspended by a drop`),
     ...missing_databases.map((database) => `no database ${database}`),
     ...buckets.map(({ id, name }) => (name === null ? `no bucket ${id}` : `bucket ${name}`)),
   ].join(', ')

@@ -45,6 +45,7 @@ EXIT CODES
           ),
         )
     }
+    if (revoked.moved_to) talk.trouble(`warning: this server has moved; revoke the token on ${revoked.moved_to} too`)
     for (const node of revoked.unconfirmed_nodes) {
       talk.trouble(`warning: node ${node} has not confirmed; if it is cut off, it accepts the token for up to 5 s more`)
     }

@@ -14,8 +14,8 @@ import {
   decoyOf,
   findToken,
   hasAdminLogin,
-  isVersion2,
   type MetaState,
+  needsLogins,
   type Token,
   type User,
 } from '../../engine/index.js'
@@ -36,8 +36,8 @@ export type Authentication =
 
 export interface AuthenticatorOptions {
   readonly isEnabled: boolean
-  /** Authentication is also on while the server stands in for version 2. */
-  readonly isEnabledByVersion?: boolean
+  /** The operator has not set `http.auth-enabled`, so the metadata decides. */
+  readonly isDefault?: boolean
   readonly sharedSecret: string
   readonly meta: () => MetaState
   /** Whether the password matches a stored hash. Slow on purpose. */
@@ -82,13 +82,13 @@ export class Authenticator {
   }
 
   get isEnabled(): boolean {
-    const { isEnabled, isEnabledByVersion, meta } = this.#options
-    return isEnabled || (isEnabledByVersion === true && isVersion2(meta()))
+    const { isEnabled, isDefault, meta } = this.#options
+    return isEnabled || (isDefault === true && needsLogins(meta()))
   }
 
-  /** Authentication is off, and version 2 would turn it on. */
-  get awaitsVersion2(): boolean {
-    return this.#options.isEnabledByVersion === true && !this.isEnabled
+  /** Authentication is off, although the operator has not turned it off. */
+  get isOpenByDefault(): boolean {
+    return this.#options.isDefault === true && !this.isEnabled
   }
 
   /** Answers without a promise when no password has to be hashed. */

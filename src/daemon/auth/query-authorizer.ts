@@ -112,7 +112,7 @@ function loginAuthorizer(login: Identity, users: { readonly meta: MetaState }): 
     tag: tagOf(login),
     checkStatements: (statements, database, retentionPolicy = '') => {
       identity = requireCurrent(login, users.meta)
-      if (may(identity, 'admin')) return
+      if (may(identity, 'operate')) return
       for (const statement of statements) {
         const missing = missingPrivilege(identity, statement, { database, retentionPolicy }, users.meta)
         if (missing === null) continue
@@ -137,7 +137,11 @@ function missingPrivilege(
 ): string | null {
   if (tagOf(identity) !== undefined && !STATEMENTS_WITHIN_TAG.has(statement.kind)) return 'a token without a tag'
   for (const needed of (followsVersion2(identity, meta) ? privilegesOfVersion2 : requiredPrivileges)(statement)) {
-    if (needed.kind === 'admin') return 'admin privilege'
+    if (needed.kind === 'admin') {
+      if (!may(identity, 'admin')) return 'admin privilege'
+      if (needed.action === undefined || may(identity, needed.action, needed.user ?? '', meta)) continue
+      return `a token with the permission ${needed.action === 'read-user' ? 'read' : 'write'}:users`
+    }
     const database = needed.database || defaults.database || (needed.fallback ?? '')
     const { retentionPolicy } = needed
     const policy =

@@ -1,17 +1,10 @@
 /**
  * On version 2, the tokens and the logins for 1.x that come from the API of 2.x have the rights that InfluxDB 2.10.3 gives them on its routes
- * and statements. This file has all those rules, and `may` says which buckets a client reads and writes. Our own users and tokens do not
+ * and statements. This file has the rules for buckets, and `may` says which of them a client reads and writes. Our own users and tokens do not
  * follow them.
  */
 
-import {
-  type BucketPlace,
-  isVersion2,
-  type MetaState,
-  requiredPrivileges,
-  type Statement,
-  type Token,
-} from '../../engine/index.js'
+import { type BucketPlace, isVersion2, type MetaState, requiredPrivileges, type Statement } from '../../engine/index.js'
 import type { Identity } from './identity.js'
 import { type DatabaseAction, may } from './may.js'
 
@@ -44,24 +37,6 @@ export function mayOnBucket(
 ): boolean | undefined {
   if (!followsVersion2(identity, meta)) return undefined
   return BUCKET_OPERATIONS[operation].every((action) => may(identity, action, database, meta, retentionPolicy))
-}
-
-/**
- * `permission` is like `read:users` or `write:tasks/ID`. A migration changes the IDs of users and of the organization, so a permission
- * for any ID covers the ID `own`. Undefined if our own rule applies to the client.
- */
-export function mayOnResource(identity: Identity, permission: string, meta: MetaState): boolean | undefined {
-  if (identity.kind !== 'token' || !followsVersion2(identity, meta)) return undefined
-  const { token } = identity
-  const [kind, id] = permission.split('/')
-  return id === 'own'
-    ? token.permissions!.some((held) => held.split('/')[0] === kind)
-    : hasPermission(token, permission)
-}
-
-/** `text` is like `read:telegrafs/ID`, which `read:telegrafs` covers too. */
-export function hasPermission({ permissions = [] }: Pick<Token, 'permissions'>, text: string): boolean {
-  return permissions.includes(text) || permissions.includes(text.split('/')[0])
 }
 
 /** A statement that removes something needs the right to read the bucket too, and none removes the bucket. */

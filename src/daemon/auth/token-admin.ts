@@ -21,7 +21,9 @@ import {
   type Token,
   tokenAsOwner,
 } from '../../engine/index.js'
-import { isExpired, isSuspended } from './identity.js'
+import { type Identity, isExpired, isSuspended } from './identity.js'
+import { AUTH_CHOICES } from './kept-logins.js'
+import { checkNewToken, mayOnToken, withInheritance } from './token-rights.js'
 import { hashTokenValue, isTokenValue, makeTokenValue } from './token-value.js'
 
 /** A name is also a user name of Basic authentication, so it has no colon. */
@@ -41,19 +43,39 @@ const LISTED_CHARACTERS_MAX = 64_000
 const DESCRIPTION_LENGTH_MAX = 4096
 const LIFE_S_MAX = 36_500 * 86_400
 
-/** `onChange` gets a description of each change before it is made. */
-export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = () => {}): TokenAdmin {
+export interface TokenClient {
+  readonly identity: Identity
+  /** Nobody has chosen that the server checks no logins, so a new token would only seem to protect something. */
+  readonly isOpenByDefault: boolean
+  /** Gets a description of each change before it is made. */
+  readonly onChange: (text: string) => void
+}
+
+const OWNER_OF_DIRECTORY: TokenClient = {
+  identity: { kind: 'unrestricted' },
+  isOpenByDefault: false,
+  onChange: () => {},
+}
+const UNCHECKED = `this server would check no token, because nobody has chosen whether it needs logins; ${AUTH_CHOICES}, and restart it`
+
+/** A token that the client may not manage counts as missing. */
+export function tokenAdminOf(engine: Engine, { identity, isOpenByDefault, onChange } = OWNER_OF_DIRECTORY): TokenAdmin {
   const { catalog } = engine
+  const managed = (action: 'read' | 'write') =>
+    (catalog.meta.tokens ?? []).filter((token) => mayOnToken(identity, action, token, catalog.meta))
   return {
-    list: async () => ({ tokens: (catalog.meta.tokens ?? []).map((token) => describe(token, catalog.meta)) }),
+    list: async () => ({
+      tokens: managed('read').map((token) => describe(token, catalog.meta)),
+      ...(isOpenByDefault && { creation_refusal: UNCHECKED }),
+    }),
     create: async (order) => {
-      const fault = checkOrder(order)
+      const fault = checkOrder(order) ?? (isOpenByDefault ? UNCHECKED : null)
       if (fault !== null) throw new HyperbyteError('invalid', fault)
       const { names, expires_in_s: lifeS, value, hashes } = order
       const tag = order.tag && { key: order.tag.key, values: [...new Set(order.tag.values)] }
       const scopes = [...new Set(tag ? order.scopes.map(asTagScope) : order.scopes)] as Scope[]
       const createdMs = Date.now()
-      const shared = {
+      const shared = withInheritance(identity, {
         scopes,
         ...(tag && { tag }),
         createdMs,
@@ -63,7 +85,9 @@ export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = 
         ...(order.description !== undefined && { description: order.description }),
         ...(order.user !== undefined && catalog.meta.users.has(order.user) && { user: order.user }),
         ...(order.permissions && { permissions: order.permissions }),
-      }
+      })
+      const refusal = checkNewToken(identity, shared, catalog.meta)
+      if (refusal !== null) throw new HyperbyteError('forbidden', refusal)
       const values = names.map(() => value ?? makeTokenValue())
       const tokens = names.map((name, i) => ({ name, sha256: hashes?.[i] ?? hashTokenValue(values[i]), ...shared }))
       const flags = [
@@ -80,7 +104,7 @@ export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = 
       }
     },
     revoke: async (name) => {
-      const token = catalog.meta.tokens?.find((each) => each.name === name)
+      const token = managed('write').find((each) => each.name === name)
       if (token === undefined) return null
       const tasks = tasksOf(token, catalog.meta)
       const fates = tasks.map(
@@ -88,7 +112,8 @@ export function tokenAdminOf(engine: Engine, onChange: (text: string) => void = 
       )
       onChange(`token revoke ${name}${fates.join('')}`)
       await engine.applyMeta({ kind: 'revoke-token', name })
-      return { unconfirmed_nodes: [], tasks }
+      const { move } = catalog.meta
+      return { unconfirmed_nodes: [], tasks, ...(move && { moved_to: move.peer }) }
     },
   }
 }
@@ -173,6 +198,7 @@ function describe(token: Token, meta: MetaState): TokenDocument {
   return {
     name,
     scopes,
+    ...(token.suspended && { suspended_scopes: token.suspended.flatMap(({ scopes }) => scopes) }),
     ...(token.tag && { tag: token.tag }),
     missing_databases: [...named].filter((database) => !meta.databases.has(database)),
     created: new Date(createdMs).toISOString(),

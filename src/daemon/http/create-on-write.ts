@@ -9,7 +9,7 @@ const POLICY: Omit<RetentionPolicy, 'name'> = { durationNs: 0n, shardGroupDurati
 
 export async function createOnWrite(engine: Engine, database: string, policyName = 'autogen'): Promise<void> {
   // A restore that has dropped the database is about to create it with its own policies.
-  engine.pauses.check(database)
+  engine.gate.check('write', database)
   try {
     await engine.applyMeta({ kind: 'create-database', name: database, policy: { ...POLICY, name: policyName } })
   } catch (error) {

@@ -6,7 +6,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { HyperbyteError, hasAdminLogin, isVersion2 } from '../../engine/index.js'
 import { PAGE_REFUSAL, type PageAccess, pageAccessOf } from '../auth/foreign-pages.js'
 import { type Identity, nameOf, tagOf } from '../auth/identity.js'
-import { mayWithinTag, SERVER_ACTIONS, type ServerAction } from '../auth/may.js'
+import { may, mayWithinTag, SERVER_ACTIONS, type ServerAction } from '../auth/may.js'
 import { isLoginOfVersion1 } from '../auth/rights-of-version-2.js'
 import { refusalOfBug, type Use } from '../clients/refusal.js'
 import type { FaultBoard } from '../faults/fault-board.js'
@@ -164,7 +164,7 @@ async function serveAuthenticated(context: ServerContext, exchange: Exchange, ro
   const action = typeof route.action === 'string' ? route.action : route.action(exchange, context.settings)
   const identity = await identify(context, exchange, action)
   // A restore or a move may bring this login, so its client must keep its points.
-  const pause = identity.kind === 'refused' && route.kind.endsWith('write') && context.engine.pauses.serverPause
+  const pause = identity.kind === 'refused' && route.kind.endsWith('write') && context.engine.gate.namesAwaited
   if (pause) return refuseUnread(exchange, 503, pause)
   if (identity.kind === 'refused' || identity.kind === 'unchecked') return refuseLogin(context, exchange, identity)
   exchange.user = nameOf(identity)
@@ -173,14 +173,16 @@ async function serveAuthenticated(context: ServerContext, exchange: Exchange, ro
     refuseUnread(exchange, 401, 'a login for 1.x works at /write and /query; this route needs a token')
   else if (tagOf(identity) !== undefined && !route.takesTag) refuseUnread(exchange, 403, describeTagRefusal(exchange))
   else if (mayWithinTag(identity, action)) await serveKnown(context, exchange, route, identity)
-  else refuseUnread(exchange, 403, describeRefusal(exchange, route, action))
+  else refuseUnread(exchange, 403, describeRefusal(identity, route, action))
 }
 
 function describeTagRefusal({ user }: Exchange): string {
   return `the token ${user} has a tag, so it works only for writes, InfluxQL, Flux and remote read`
 }
 
-function describeRefusal({ user, isToken }: Exchange, route: Route, action: ServerAction): string {
+function describeRefusal(identity: Identity, route: Route, action: ServerAction): string {
+  const [user, isToken] = [nameOf(identity), identity.kind === 'token']
+  if (may(identity, 'admin')) return `the token ${user} is no operator's token: it lacks the permission write:users`
   const { scopes } = SERVER_ACTIONS[action]
   if (isToken && action === 'collect') return `the token ${user} has no scope for a database, such as append:NAME`
   if (isToken && scopes.length > 0) return `the token ${user} lacks the scope ${scopes.join(' or ')}`

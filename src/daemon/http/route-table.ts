@@ -110,9 +110,9 @@ function api(action: Route['action'], methods: readonly string[], serve: Route['
   return { methods, access: 'credentials', action, kind: 'other', serve }
 }
 
-/** For admins. Its methods other than GET change something. */
+/** For operators. Its methods other than GET change something. */
 function control(methods: readonly string[], serve: Route['serve']): Route {
-  return api('admin', methods, (context, exchange, identity) => {
+  return api('operate', methods, (context, exchange, identity) => {
     if (exchange.req.method !== 'GET') logChangeByRoute(context, exchange)
     return serve(context, exchange, identity)
   })
@@ -124,13 +124,13 @@ const CHECKPOINTS: Route = {
 }
 
 const DEBUG: Route = {
-  ...api(({ path }) => (path === `${DEBUG_PATH}server` ? 'monitor' : 'admin'), ['GET', 'POST'], serveDebug),
+  ...api(({ path }) => (path === `${DEBUG_PATH}server` ? 'monitor' : 'operate'), ['GET', 'POST'], serveDebug),
   refusal: 'only an admin may inspect the server',
 }
 
 const CLUSTER: Route = {
   ...control(['GET', 'POST'], serveCluster),
-  action: ({ req, params }) => (req.method === 'GET' && !params.get('diff') ? 'list-nodes' : 'admin'),
+  action: ({ req, params }) => (req.method === 'GET' && !params.get('diff') ? 'list-nodes' : 'operate'),
 }
 
 const READY: Route = { methods: ['GET', 'HEAD'], access: 'public', action: 'ping', kind: 'other', serve: serveReady }
@@ -288,23 +288,29 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v1/top', api('monitor', ['GET'], serveSample)],
   ['/api/v1/cluster', CLUSTER],
   ['/api/v1/cluster/cancel', control(['POST'], serveCancelOnNode)],
-  [TOKENS_PATH, api('admin', ['GET', 'POST', 'DELETE'], serveTokens)],
+  [
+    TOKENS_PATH,
+    api(({ req }) => (req.method === 'PATCH' ? 'operate' : 'admin'), ['GET', 'POST', 'PATCH', 'DELETE'], serveTokens),
+  ],
   [ALIASES_PATH, api(({ req }) => (req.method === 'GET' ? 'query' : 'admin'), ['GET', 'POST'], serveAliases)],
   [
     VERSION_PATH,
-    control(
-      ['GET', 'POST'],
-      lazy(async () => (await import('./routes/influxdb-version.js')).serveInfluxdbVersion),
-    ),
+    {
+      ...control(
+        ['GET', 'POST'],
+        lazy(async () => (await import('./routes/influxdb-version.js')).serveInfluxdbVersion),
+      ),
+      action: ({ req }) => (req.method === 'GET' ? 'admin' : 'operate'),
+    },
   ],
   [HASHES_PATH, api('backup', ['GET'], serveHashes)],
   ['/api/v1/log', api('backup', ['GET', 'POST', 'DELETE'], serveLog)],
   ['/api/v1/backups', api('backup', ['GET', 'POST'], serveBackups)],
-  ['/api/v1/unfinished-restores', api('admin', ['POST', 'DELETE'], serveUnfinishedRestores)],
-  ['/api/v1/write-pauses', api('admin', ['POST', 'PATCH', 'DELETE'], serveWritePauses)],
-  [MOVE_PATH, api('admin', ['GET', 'POST'], serveMove)],
+  ['/api/v1/unfinished-restores', api('operate', ['POST', 'DELETE'], serveUnfinishedRestores)],
+  ['/api/v1/write-pauses', api('operate', ['POST', 'PATCH', 'DELETE'], serveWritePauses)],
+  [MOVE_PATH, api('operate', ['GET', 'POST'], serveMove)],
   ['/api/v1/clickhouse/backup', api('backup', ['GET', 'POST'], serveClickHouseBackup)],
-  ['/api/v1/clickhouse/shards', api('admin', ['POST'], serveAddShards)],
+  ['/api/v1/clickhouse/shards', api('operate', ['POST'], serveAddShards)],
   ['/api/v1/events', api('monitor', ['GET'], serveEvents)],
   ['/api/v1/jobs', api('monitor', ['GET'], serveJobs)],
   ['/api/v1/jobs/cancel', control(['POST'], serveCancelJob)],

@@ -36,5 +36,5 @@ export interface ServerContext extends ListenerServices {
 
 /** Whether this listener asks for logins. The owner's socket never does. */
 export function isAuthenticating({ settings, authenticator }: ServerContext): boolean {
-  return settings.isAuthEnabled || (settings.isAuthByVersion === true && authenticator.isEnabled)
+  return settings.isAuthEnabled || (settings.isAuthDefault === true && authenticator.isEnabled)
 }

@@ -156,7 +156,7 @@ async function openUnixSocket(context: ServerContext, isClosing: () => boolean):
 async function openOwnerSocket(context: ServerContext, isClosing: () => boolean): Promise<Server[]> {
   if (!context.settings.hasOwnerSocket) return []
   const { rates, limits, bodyBytesMax } = DEFAULT_HTTP_SETTINGS
-  const settings = { ...context.settings, isAuthEnabled: false, isAuthByVersion: false, limits, bodyBytesMax }
+  const settings = { ...context.settings, isAuthEnabled: false, isAuthDefault: false, limits, bodyBytesMax }
   const rateLimits = new RateLimits(rates, () => performance.now())
   const server = makeServer({ ...context, settings, rateLimits }, null, isClosing)
   try {

@@ -13,7 +13,7 @@ const DESCRIPTION_CHARACTERS_MAX = 10_000
 const OPTION_KEYS = ['name', 'every', 'cron', 'offset'] as const
 
 export async function readNewTask({ catalog, tasks }: Engine, identity: Identity, request: TaskRequest) {
-  const { id = null, owner, editors = [], latestCompleted } = may(identity, 'admin') ? request : ({} as TaskRequest)
+  const { id = null, owner, editors = [], latestCompleted } = may(identity, 'operate') ? request : ({} as TaskRequest)
   if (id !== null && (typeof id !== 'string' || !/^[\da-f]{16}$/.test(id)))
     refuse('"id" must have 16 hexadecimal digits')
   if (!Array.isArray(editors)) refuse('"editors" must be a list')

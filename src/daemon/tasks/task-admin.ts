@@ -11,7 +11,7 @@ import {
 } from '../../engine/index.js'
 import type { Identity } from '../auth/identity.js'
 import { may } from '../auth/may.js'
-import { hasPermission } from '../auth/rights-of-version-2.js'
+import { hasPermission } from '../auth/permissions.js'
 import { parseRfc3339 } from '../http/parse-rfc3339.js'
 import { describeOpenRun, describeRun, describeTask } from './describe-task.js'
 import { readChange, readNewTask } from './read-task-request.js'

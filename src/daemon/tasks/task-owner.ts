@@ -17,7 +17,7 @@ import {
 } from '../../engine/index.js'
 import { currentIdentity, type Identity, type Login } from '../auth/identity.js'
 import { may } from '../auth/may.js'
-import { hasPermission } from '../auth/rights-of-version-2.js'
+import { hasPermission } from '../auth/permissions.js'
 
 export function ownerOf(identity: Identity): TaskOwner | null {
   if (identity.kind === 'token') return tokenAsOwner(identity.token)

@@ -39,8 +39,10 @@ export const LOG_PAGE_BYTES = 16 * 2 ** 20
 /** Small records are joined into pieces of this size, because each piece is a write to a socket. */
 const PIECE_BYTES = 2 ** 16
 
-export function logSourceOf({ wal, feed, redo, commits, options }: FeedState & { readonly redo: RedoLog }): LogSource {
+export function logSourceOf(state: FeedState & { readonly redo: RedoLog }): LogSource {
+  const { wal, feed, redo, commits, options, gate } = state
   const checkKept = (): void => {
+    gate.check('backup')
     if (wal.isKept && options.backupLogBytesMax !== 0) return
     const cause = wal.isKept
       ? 'data.backup-log-size = 0 keeps none for backups'
@@ -58,9 +60,9 @@ export function logSourceOf({ wal, feed, redo, commits, options }: FeedState & {
       checkKept()
       await redo.look()
       const [timeNs, lastSequence] = [options.nowNs(), wal.acknowledgedSequence]
-      const state = { timeNs, lastSequence, floor: redo.isOn ? feed.floor : lastSequence, ...redo.origin }
+      const current = { timeNs, lastSequence, floor: redo.isOn ? feed.floor : lastSequence, ...redo.origin }
       await wal.syncAcknowledged()
-      return state
+      return current
     },
     async *read(from, through) {
       check(from)

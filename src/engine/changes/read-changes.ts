@@ -73,7 +73,7 @@ export async function readChanges(state: FeedState, request: ChangesRequest): Pr
   return { kind: 'changes', pieces, next: printPosition(next), hasMore, hasExpired: feed.hasExpired }
 }
 
-function checkFeed({ options, wal }: FeedState): void {
+function checkFeed({ options, wal, gate }: FeedState): void {
   const refuse = (text: string): never => {
     throw new HyperbyteError('unsupported', text)
   }
@@ -81,7 +81,7 @@ function checkFeed({ options, wal }: FeedState): void {
   if (options.changeFeed === undefined) {
     refuse('the change feed is off: set data.log-keep-age or data.log-keep-size, and restart the server')
   }
-  options.agreement?.checkQuery()
+  gate.check('query')
 }
 
 async function startOf(state: FeedState, { from, database }: ChangesRequest): Promise<Position> {

@@ -6,6 +6,7 @@
  */
 
 import { epochOf } from '../metadata/clickhouse-changes.js'
+import { unfinishedRestoresIn } from '../metadata/meta-state.js'
 import type { Metadata } from '../state/engine-metadata.js'
 import { type BackupPlaces, BackupTasks, backupTablesOf, type TaskProgress } from './backup-tasks.js'
 import { syncReplica } from './replicas.js'
@@ -46,6 +47,8 @@ export type BackupStep =
       readonly kind: 'done'
       readonly tasks: readonly TaskProgress[]
       readonly databases: readonly string[]
+      /** The databases that were being restored. */
+      readonly unfinished: readonly string[]
     } & ShardLayout)
 
 interface BackupParts {
@@ -59,6 +62,7 @@ export function tableBackupsOf(parts: BackupParts): TableBackups {
   return {
     origin: async () => {
       await state.options.agreement?.catchUp('metadata', 'a backup')
+      state.gate.check('backup')
       servers.check()
       const sizes = new Map(servers.states.map(({ facts }) => [facts?.shard, facts?.byteCount ?? 0]))
       return {
@@ -75,6 +79,7 @@ export function tableBackupsOf(parts: BackupParts): TableBackups {
 
 async function* backUpTables(parts: BackupParts, request: TableBackupRequest): AsyncGenerator<BackupStep> {
   const { state, servers, meta } = parts
+  state.gate.check('backup')
   servers.check()
   const { layout } = servers
   const { points, names, meta: metaTable } = backupTablesOf(servers)
@@ -84,6 +89,7 @@ async function* backUpTables(parts: BackupParts, request: TableBackupRequest): A
   const rate = Math.ceil(request.bytesPerSecond / points.length)
   const settings: Settings = rate > 0 ? { max_backup_bandwidth: rate } : {}
   const removalsBefore = await lastRemovalOf(parts)
+  const unfinishedBefore = unfinishedRestoresIn(state.meta)
   await meta.save()
   let last: readonly TaskProgress[] = []
   try {
@@ -96,8 +102,9 @@ async function* backUpTables(parts: BackupParts, request: TableBackupRequest): A
     }
     if ((await lastRemovalOf(parts)) === removalsBefore && servers.shardCount === points.length) {
       const databases = [...state.meta.databases.keys()]
+      const unfinished = [...new Set([...unfinishedBefore, ...unfinishedRestoresIn(state.meta)])]
       for await (last of tasks.until('isDone')) yield { kind: 'progress', tasks: last }
-      return yield { kind: 'done', tasks: last, databases, ...layout }
+      return yield { kind: 'done', tasks: last, databases, unfinished, ...layout }
     }
   } finally {
     await tasks.cancel()

@@ -7,7 +7,8 @@
 import type { MeasurementRef, SelectStatement, Source, Statement } from './ast.js'
 
 export type RequiredPrivilege =
-  | { readonly kind: 'admin' }
+  /** A statement on users also has the action that the admin takes. Without `user`, it concerns all of them. */
+  | { readonly kind: 'admin'; readonly action?: 'read-user' | 'write-user'; readonly user?: string }
   /** `database` '' = the request's default, or `fallback` when the request has none. */
   | {
       readonly kind: 'database'
@@ -63,6 +64,20 @@ export function requiredPrivileges(statement: Statement): readonly RequiredPrivi
       return [on('READ', statement.database), on('WRITE', statement.database)]
     case 'create-continuous-query':
       return [on('READ', statement.database), ...withFallback(ofSelect(statement.source), statement.database)]
+    case 'show-users':
+      return [{ kind: 'admin', action: 'read-user' }]
+    case 'show-grants':
+      return [{ kind: 'admin', action: 'read-user', user: statement.user }]
+    case 'drop-user':
+    case 'set-password':
+      return [{ kind: 'admin', action: 'write-user', user: statement.name }]
+    // The right to change one's own user must not allow more privileges for it.
+    case 'create-user':
+    case 'grant':
+    case 'grant-admin':
+    case 'revoke':
+    case 'revoke-admin':
+      return [{ kind: 'admin', action: 'write-user' }]
     case 'create-database':
     case 'drop-database':
     case 'create-rollup':
@@ -73,16 +88,7 @@ export function requiredPrivileges(statement: Statement): readonly RequiredPrivi
     case 'drop-shard':
     case 'create-subscription':
     case 'drop-subscription':
-    case 'create-user':
-    case 'drop-user':
-    case 'set-password':
-    case 'grant':
-    case 'grant-admin':
-    case 'revoke':
-    case 'revoke-admin':
     case 'kill-query':
-    case 'show-users':
-    case 'show-grants':
     case 'show-shards':
     case 'show-shard-groups':
     case 'show-stats':

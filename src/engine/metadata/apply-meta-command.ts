@@ -21,7 +21,7 @@ import {
   type Subscription,
   type UserCommand,
 } from './meta-state.js'
-import { checkMove, withMoveCommand } from './move-mark.js'
+import { withMoveCommand } from './move-mark.js'
 import type { RepairCommand } from './repair.js'
 import { repairsAfter, withRepairCommand } from './repair-changes.js'
 import { forgetRemovals, rememberRemoval, rowsForgottenBy } from './row-removals.js'
@@ -30,7 +30,15 @@ import { forgetShardNumbers, numberShardGroups } from './shard-numbers.js'
 import { withHeirOf } from './task-owners.js'
 import { withTaskCommand } from './tasks.js'
 import { withTelegrafCommand } from './telegraf-configs.js'
-import { hasToken, withLoginChange, withoutOwner, withoutScopesOn, withTokenCommand } from './tokens.js'
+import {
+  hasToken,
+  withLoginChange,
+  withoutOwner,
+  withoutScopesOn,
+  withResumedScopes,
+  withSuspendedScopes,
+  withTokenCommand,
+} from './tokens.js'
 import { rememberClaims } from './type-claims.js'
 import { withPolicyChange, withViewChange } from './view-changes.js'
 
@@ -39,15 +47,13 @@ import { withPolicyChange, withViewChange } from './view-changes.js'
  * and with its error texts. When the command does not fit the state, this throws `database-not-found` or `conflict`.
  */
 export function applyMetaCommand(before: MetaState, command: MetaCommand): MetaState {
-  const refusal = command.kind === 'create-repair' ? checkMove(before, 'client') : null
-  if (refusal !== null) throw new HyperbyteError('conflict', refusal)
+  if (command.kind === 'create-repair' && before.move !== undefined)
+    throw new HyperbyteError('conflict', `this server takes part in a move, with ${before.move.peer}`)
   if (command.kind === 'create-repair' || command.kind === 'advance-repair') return withRepairCommand(before, command)
   const { repairs } = before
   const checked =
     repairs === undefined ? before : { ...before, repairs: { ...repairs, list: repairsAfter(before, command) } }
-  const changed = withCommand(checked, command)
-  const after =
-    command.kind === 'drop-database' && command.endsScopes ? withoutScopesOn(changed, command.name) : changed
+  const after = withCommand(command.kind === 'drop-database' ? withEndedScopes(checked, command) : checked, command)
   const { clickhouse } = before
   return clickhouse === undefined
     ? after
@@ -91,6 +97,14 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
       databases = withEntry(databases, whole.name, command.isRestoring ? { ...whole, isRestoring: true } : whole)
       break
     }
+    case 'resume-scopes': {
+      const { database: name, generation } = command
+      databases = withEntry(databases, name, { ...requireDatabase(databases, name), generation })
+      const tokens = state.tokens?.map((token) => withResumedScopes(token, name, generation))
+      return { ...state, databases, ...(tokens && { tokens }) }
+    }
+    case 'keep-logins':
+      return { ...state, keepsLogins: true }
     case 'note-backup':
       return { ...state, backups: withNote(state.backups ?? [], command.note, (state.level ?? 0) >= KEPT_NOTES_LEVEL) }
     case 'raise-level': {
@@ -176,6 +190,14 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
   return { ...state, databases, users, ...(shardNumbers && { shardNumbers }) }
 }
 
+function withEndedScopes(state: MetaState, command: Extract<MetaCommand, { kind: 'drop-database' }>): MetaState {
+  const { name, suspendsScopes, endsScopes } = command
+  if (!suspendsScopes) return endsScopes ? withoutScopesOn(state, name) : state
+  const generation = state.databases.get(name)?.generation ?? 0
+  const tokens = state.tokens?.map((token) => withSuspendedScopes(token, name, generation))
+  return { ...state, dropCount: (state.dropCount ?? 0) + 1, ...(tokens && { tokens }) }
+}
+
 /** A policy with an alias makes the database a bucket in the same step. */
 function withDatabase(state: MetaState, command: Extract<MetaCommand, { kind: 'create-database' }>): MetaState {
   const { name } = command
@@ -183,7 +205,8 @@ function withDatabase(state: MetaState, command: Extract<MetaCommand, { kind: 'c
   const place = { database: name, retentionPolicy: policy.name }
   if (state.databases.has(name)) throw new HyperbyteError('conflict', `database already exists: ${name}`)
   refuseTakenNames(state, place, true)
-  const database = { name, retentionPolicies: [policy], defaultRetentionPolicy: policy.name }
+  const generation = state.dropCount !== undefined && { generation: state.dropCount }
+  const database = { name, retentionPolicies: [policy], defaultRetentionPolicy: policy.name, ...generation }
   let next: MetaState = { ...state, databases: withEntry(state.databases, name, database) }
   if (alias) next = withBucketCommand(next, { kind: 'set-alias', alias, ...place })
   return description ? withBucketCommand(next, { kind: 'describe-bucket', description, ...place }) : next

@@ -58,8 +58,10 @@ export interface Database {
   readonly views?: readonly MaterializedView[]
   /** Repairs have made this database for their copies. */
   readonly hasCopies?: true
-  /** A restore has created it, and has not finished. */
+  /** A restore has created it, and has not finished. See state/state-gate.ts. */
   readonly isRestoring?: true
+  /** Tells it from earlier and later databases of its name: the `dropCount` at its creation. A restore brings it back. Absent: 0. */
+  readonly generation?: number
 }
 
 /** The server sends the new points of a policy to these destinations. */
@@ -114,12 +116,20 @@ export type Scope =
   | 'monitor'
   | 'backup'
 
+export interface Suspension {
+  readonly database: string
+  readonly generation: number
+  readonly scopes: readonly Scope[]
+}
+
 export interface Token {
   readonly name: string
   /** In base64. */
   readonly sha256: string
   /** Only `append` outlives its database, so that collectors work again after a restore. */
   readonly scopes: readonly Scope[]
+  /** The other scopes on dropped databases. */
+  readonly suspended?: readonly Suspension[]
   /** A token with a tag has only `tag_` scopes, and no permissions. The tag never changes. */
   readonly tag?: AllowedTag
   readonly createdMs: number
@@ -146,6 +156,10 @@ export interface MetaState extends VersionState {
   readonly droppedUsers?: readonly { readonly name: string; readonly atMs: number }[]
   /** In order of creation; absent: none. */
   readonly tokens?: readonly Token[]
+  /** A server has run with authentication. */
+  readonly keepsLogins?: true
+  /** How many drops of databases have suspended scopes, or would have. Absent: 0. */
+  readonly dropCount?: number
   /** A policy has, or once had, an alias. Without this, no lookup searches for one. */
   readonly hasHadAliases?: true
   /** Only in a cluster, ascending. */
@@ -201,11 +215,17 @@ export const AGREED_TYPES_LEVEL = 5
 export const KEPT_NOTES_LEVEL = 11
 /** From this level on, a task keeps 100 runs instead of 10. A Raft log may still have runs from before. */
 export const KEPT_RUNS_LEVEL = 11
+/** From this level on, all nodes know the lease of a move, suspended scopes, and `keep-logins`. */
+export const GATES_LEVEL = 12
 
 /** A JWT may be this much older than its user, because another machine's clock dates it. */
 export const JWT_TOLERANCE_MS = 300_000
 
 export const EMPTY_META_STATE: MetaState = { databases: new Map(), users: new Map() }
+
+export function unfinishedRestoresIn({ databases }: MetaState): string[] {
+  return [...databases.values()].flatMap(({ name, isRestoring }) => (isRestoring ? name : []))
+}
 
 /** Each request asks, and the admin may be the last of many users. */
 const withAdmin = new WeakSet<MetaState['users']>()
@@ -230,8 +250,16 @@ export type MetaCommand = Change & {
 
 type Change =
   | { readonly kind: 'create-database'; readonly name: string; readonly policy: RetentionPolicy }
-  /** `endsScopes`: the tokens lose their rights to read and to delete, see `withoutScopesOn`. */
-  | { readonly kind: 'drop-database'; readonly name: string; readonly endsScopes?: true }
+  /** With `suspendsScopes`, the tokens lose their rights to read and to delete. `endsScopes` is its form in the logs of 0.9.0, which no restore undoes. */
+  | {
+      readonly kind: 'drop-database'
+      readonly name: string
+      readonly suspendsScopes?: true
+      readonly endsScopes?: true
+    }
+  /** A restore has brought back this generation of the database. */
+  | { readonly kind: 'resume-scopes'; readonly database: string; readonly generation: number }
+  | { readonly kind: 'keep-logins' }
   | {
       readonly kind: 'create-retention-policy'
       readonly database: string

@@ -1,25 +1,25 @@
 /**
- * The mark that `hyperbyte move` leaves in the metadata of its two servers. It survives restarts, so a move never depends on the
- * command's process. The phases follow each other like this, and at most one of the two servers takes the changes of clients:
+ * The mark that `hyperbyte move` leaves in the metadata of its two servers. It survives restarts, and state/state-gate.ts says what each
+ * phase admits. The phases follow each other like this, and at most one of the two servers takes the changes of clients:
  *
  *   source   (none) → paused → retired                  `--abort` removes the mark
  *   target   (none) → filling → installed → (none)
+ *
+ * The source is marked as `paused` when the command commits the cut-over. Until then its pause is only a lease. It is `retired` once the
+ * target is open.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
-import type { Database, MetaState, MoveCommand, MoveMark, MovePhase } from './meta-state.js'
+import type { Database, MetaState, MoveCommand, MovePhase } from './meta-state.js'
 import { isRunning } from './repair.js'
 import { repairsOf } from './repair-changes.js'
 
-/** Who asks for a change. A `copy` is a write or a delete as the move sends it to its target. */
-export type Changer = 'client' | 'view' | 'copy'
-
-const PHASES = {
-  paused: { follows: [null], admits: ['view'] },
-  retired: { follows: ['paused'], admits: [] },
-  filling: { follows: [null], admits: ['copy'] },
-  installed: { follows: ['filling'], admits: [] },
-} satisfies Record<MovePhase, { follows: readonly (MovePhase | null)[]; admits: readonly Changer[] }>
+const PHASE_BEFORE = {
+  paused: null,
+  retired: 'paused',
+  filling: null,
+  installed: 'filling',
+} satisfies Record<MovePhase, MovePhase | null>
 
 /** These parts describe the log, the disks and the history of a server's nodes. They mean nothing on other nodes. */
 export const OF_NODES: readonly (keyof MetaState)[] = [
@@ -34,24 +34,6 @@ export const OF_NODES: readonly (keyof MetaState)[] = [
 ]
 
 const OF_SERVER: readonly string[] = [...OF_NODES, 'instance', 'clickhouse', 'move'] satisfies (keyof MetaState)[]
-
-/** Returns why the change has to wait, or null. */
-export function checkMove({ move }: MetaState, changer: Changer): string | null {
-  if (move === undefined || PHASES[move.phase].admits.some((each) => each === changer)) return null
-  if (move.phase === 'retired')
-    return `this server has moved to ${move.peer}, and takes no changes; if that one takes none either, run hyperbyte move again`
-  return `this server is moving ${isSource(move) ? 'to' : 'here from'} ${move.peer}; try again`
-}
-
-/** Returns why a query would lack points, or null. The move itself reads stored points only. */
-export function checkMovedRows({ move }: MetaState, isStoredOnly: boolean): string | null {
-  if (move?.phase !== 'filling' || isStoredOnly) return null
-  return `this server is moving here from ${move.peer}, and lacks points until the cut-over; query that one`
-}
-
-export function isSource({ phase }: MoveMark): boolean {
-  return phase === 'paused' || phase === 'retired'
-}
 
 /** All that moves. A part that a later release adds is in it, unless `OF_SERVER` names it. */
 export function portableMetadata(meta: MetaState): MetaState {
@@ -76,7 +58,7 @@ export function withMoveCommand(state: MetaState, command: MoveCommand): MetaSta
   if (command.mark === null) return unmarked
   const { phase } = command.mark
   if (phase === move?.phase) return state
-  requirePhase(state, PHASES[phase].follows)
+  requirePhase(state, [PHASE_BEFORE[phase]])
   if (phase === 'filling' && state.databases.size > 0)
     throw new HyperbyteError('conflict', 'the target of a move must have no database')
   const repair = repairsOf(state).find(isRunning)

@@ -5,6 +5,7 @@
 
 import { withEntry, withoutEntry } from '../domain/collections/layered-map.js'
 import { HyperbyteError } from '../domain/errors.js'
+import { isVersion2 } from './buckets/bucket-state.js'
 import { hasAdmin, type LoginChange, type MetaState, type Scope, type Token, type TokenCommand } from './meta-state.js'
 
 /** Each node applies these limits to an agreed change, so other values need a new level. */
@@ -17,6 +18,9 @@ interface TokenIndex {
   readonly byHash: ReadonlyMap<string, Token>
   readonly byteCount: number
 }
+
+/** These scopes read or delete points of a database by its name. */
+const ENDING_KINDS = ['read', 'tag_read', 'write'] as const
 
 const NO_TOKENS: readonly Token[] = []
 
@@ -43,21 +47,44 @@ export function withoutOwner(meta: MetaState, name: string): MetaState {
   return { ...meta, tokens }
 }
 
-/** Whether the token may read or delete points of the database by its name. */
-function hasScopeOn({ scopes }: Token, database: string): boolean {
-  return (['read', 'tag_read', 'write'] as const).some((kind) => scopes.includes(`${kind}:${database}`))
+/** A later database of the same name is another one. So `read` is suspended, and `write` becomes `append`. */
+export function withSuspendedScopes(token: Token, database: string, generation: number): Token {
+  const scopes = token.scopes.filter((scope) => ENDING_KINDS.some((kind) => scope === `${kind}:${database}`))
+  if (scopes.length === 0) return token
+  const left = token.scopes.flatMap((scope): Scope[] =>
+    scope === `write:${database}` ? [`append:${database}`] : scopes.includes(scope) ? [] : [scope],
+  )
+  return {
+    ...token,
+    scopes: [...new Set(left)],
+    suspended: [...(token.suspended ?? []), { database, generation, scopes }],
+  }
 }
 
-/** A later database of the same name is another one. So `read` ends, `write` becomes `append`, and a token without any right is removed. */
+/** Returns the same token if the drop of this generation has suspended none of its scopes. */
+export function withResumedScopes(token: Token, database: string, generation: number): Token {
+  const { suspended = [], ...rest } = token
+  const resumed = suspended.find((each) => each.database === database && each.generation === generation)
+  if (resumed === undefined) return token
+  const isWriter = resumed.scopes.includes(`write:${database}`)
+  const scopes = [...token.scopes.filter((scope) => !isWriter || scope !== `append:${database}`), ...resumed.scopes]
+  const others = suspended.filter((each) => each !== resumed)
+  return { ...rest, scopes, ...(others.length > 0 && { suspended: others }) }
+}
+
+/** Replays a drop of 0.9.0, which forgot the scopes, and removed a token without any other right. */
 export function withoutScopesOn({ tokens = NO_TOKENS, ...meta }: MetaState, database: string): MetaState {
   const left = tokens.flatMap((token) => {
-    if (!hasScopeOn(token, database)) return token
-    const scopes = token.scopes
-      .filter((scope) => scope !== `read:${database}` && scope !== `tag_read:${database}`)
-      .map((scope): Scope => (scope === `write:${database}` ? `append:${database}` : scope))
-    return scopes.length > 0 || token.permissions?.length ? { ...token, scopes: [...new Set(scopes)] } : []
+    const { scopes } = withSuspendedScopes(token, database, 0)
+    if (scopes === token.scopes) return token
+    return scopes.length > 0 || token.permissions?.length ? { ...token, scopes } : []
   })
   return left.length === 0 ? meta : { ...meta, tokens: left }
+}
+
+/** Whether a server turns authentication on when `http.auth-enabled` is not set. */
+export function needsLogins(meta: MetaState): boolean {
+  return meta.keepsLogins === true || isVersion2(meta)
 }
 
 /** Makes the part of a change that users and tokens have in common. */
@@ -157,7 +184,8 @@ function indexOf(tokens: readonly Token[]): TokenIndex {
 }
 
 /** As JSON, in which the keys, the hash and the times take 132 bytes. */
-function bytesOf({ name, scopes, permissions = [], description = '', tag }: Token): number {
-  const fixedBytes = 132 + Buffer.byteLength(name + description + (tag ? JSON.stringify({ tag }) : ''))
+function bytesOf({ name, scopes, permissions = [], description = '', tag, suspended }: Token): number {
+  const rare = tag || suspended ? JSON.stringify({ tag, suspended }) : ''
+  const fixedBytes = 132 + Buffer.byteLength(name + description + rare)
   return [...scopes, ...permissions].reduce((sum, text) => sum + Buffer.byteLength(text) + 3, fixedBytes)
 }

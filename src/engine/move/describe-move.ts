@@ -1,10 +1,10 @@
 /** Tells `hyperbyte move` what a server has, what will be different after a move, and what stands in the way of a cut-over. */
 
-import { isVersion2 } from '../metadata/buckets/bucket-state.js'
 import type { ViewDefinition } from '../metadata/materialized-view.js'
-import type { MoveMark } from '../metadata/meta-state.js'
+import { type MoveMark, unfinishedRestoresIn } from '../metadata/meta-state.js'
 import { isRunning } from '../metadata/repair.js'
 import { repairsOf } from '../metadata/repair-changes.js'
+import { needsLogins } from '../metadata/tokens.js'
 import type { ViewStatus } from '../query/show/show-views.js'
 import type { Continuation } from '../query/views/continue-view.js'
 import type { Metadata } from '../state/engine-metadata.js'
@@ -15,7 +15,8 @@ export interface MoveReport {
   readonly instance: string
   readonly mark: MoveMark | null
   readonly hasClickHouse: boolean
-  readonly isVersion2: boolean
+  /** The metadata turns authentication on, unless the setting says otherwise. */
+  readonly needsLogins: boolean
   readonly counts: Readonly<Record<'database' | 'user' | 'token' | 'task' | 'continuous query', number>>
   readonly views: readonly MovedView[]
   /** Each is a sentence that says what to do. */
@@ -38,7 +39,7 @@ export function describeMove(state: Metadata, statuses: readonly ViewStatus[]): 
     instance: state.instanceId,
     mark: meta.move ?? null,
     hasClickHouse: meta.clickhouse !== undefined,
-    isVersion2: isVersion2(meta),
+    needsLogins: needsLogins(meta),
     counts: {
       database: databases.length,
       user: meta.users.size,
@@ -59,10 +60,11 @@ export function describeMove(state: Metadata, statuses: readonly ViewStatus[]): 
 
 export function findObstacles({ meta }: Metadata, statuses: readonly ViewStatus[]): string[] {
   const repairs = repairsOf(meta).filter(isRunning)
-  const restored = [...meta.databases.values()].filter(({ isRestoring }) => isRestoring)
   return [
     ...repairs.map(({ id }) => `repair ${id} is running; wait for it, or end it with STOP REPAIR ${id}`),
-    ...restored.map(({ name }) => `the restore of ${name} has not finished; finish it, or drop the database`),
+    ...unfinishedRestoresIn(meta).map(
+      (name) => `the restore of ${name} has not finished; finish it, or drop the database`,
+    ),
     ...statuses.flatMap(({ database, name, error, waitingCount }) => {
       if (error !== null) return `the view ${name} of ${database} fails; mend it, or drop it: ${error}`
       if (waitingCount <= WAITING_COUNT_MAX) return []

@@ -1,13 +1,13 @@
 /**
- * A server's part in `hyperbyte move`, as its source or its target. `metadata/move-mark.ts` has the phases, `write/write-pauses.ts`
- * refuses changes according to them, and `operations/move` copies the points and takes these steps. Each step may be repeated.
+ * A server's part in `hyperbyte move`, as its source or its target. `metadata/move-mark.ts` has the phases, `state/write-pauses.ts`
+ * has the source's lease, and `operations/move` copies the points and takes these steps. Each step may be repeated.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { Place } from '../metadata/buckets/bucket-state.js'
 import { closeViews } from '../metadata/close-views.js'
-import type { MetaState, MovePhase } from '../metadata/meta-state.js'
+import { GATES_LEVEL, type MetaState, type MovePhase } from '../metadata/meta-state.js'
 import { mapDatabases, portableMetadata, requirePhase } from '../metadata/move-mark.js'
 import type { PauseStep } from '../ports/pause-step.js'
 import type { ViewStatus } from '../query/show/show-views.js'
@@ -29,15 +29,19 @@ import {
 export type MoveStep = { readonly id: string; readonly peer: string } & StepKind
 
 type StepKind =
-  /** On the source. It resolves when no node has a client's change under way. */
-  | { readonly kind: 'pause' }
-  /** On the source, after `pause`. It resolves when the views are up to date, and this node has all rows for good. */
+  /** On the source, in this order. `pause` takes a lease, and resolves when no node has a client's change under way. */
+  | { readonly kind: 'pause'; readonly leaseMs: number }
+  /** It resolves when the views are up to date, and this node has all rows. */
+  | { readonly kind: 'freeze' }
+  /** It makes the pause permanent, unless the lease has lapsed on any node. */
+  | { readonly kind: 'commit' }
+  /** After the target has opened. */
   | { readonly kind: 'retire' }
   /** On the target, in this order. */
   | { readonly kind: 'begin' }
   | { readonly kind: 'lay-out'; readonly layout: readonly PolicyLayout[] }
   | { readonly kind: 'install'; readonly meta: MetaState }
-  /** Removes the mark, so that the server takes changes again. */
+  /** Ends the lease and removes the mark, so that the server takes changes again. */
   | { readonly kind: 'release' }
 
 export interface MoveParts {
@@ -73,7 +77,8 @@ export class Moves {
   /** The metadata as the target must have it. Throws `conflict` while it can still change. */
   metadata(): MetaState {
     const { state, views, continuousQueries } = this.#parts
-    requirePhase(state.meta, ['retired', 'installed'])
+    if (!state.pauses.list().some(({ move }) => move?.isFrozen))
+      requirePhase(state.meta, ['paused', 'retired', 'installed'])
     // A single node keeps the runs of its continuous queries apart.
     const queries = Map.groupBy(continuousQueries(), ({ database }) => database)
     const databases = mapDatabases({ ...state.meta, databases: movedDatabases(state.meta) }, (database) => {
@@ -85,12 +90,20 @@ export class Moves {
 
   /** Throws `conflict` in the wrong phase or while a node is away. */
   async take(step: MoveStep): Promise<void> {
-    const { state, writer } = this.#parts
+    const { state, writer, pauseWrites } = this.#parts
+    const { id, peer } = step
+    state.requireLevel(GATES_LEVEL, PURPOSE)
     switch (step.kind) {
       case 'pause':
-        return await this.#enter('paused', step)
+        requirePhase(state.meta, [null])
+        return await pauseWrites({ kind: 'begin', id, databases: [], move: { peer, leaseMs: step.leaseMs } })
+      case 'freeze':
+        return await this.#freeze(step)
+      case 'commit':
+        return await this.#commit(step)
       case 'retire':
-        return await this.#retire(step)
+        await writer.applyMeta({ kind: 'mark-move', id, mark: { id, phase: 'retired', peer } })
+        return await pauseWrites({ kind: 'end', id, sparesAbsent: true })
       case 'begin':
         return await this.#enter('filling', step)
       case 'lay-out':
@@ -100,24 +113,38 @@ export class Moves {
         await state.options.agreement?.catchUp('confirmed-rows', PURPOSE)
         return await takeLayout(state, writer, step.layout)
       case 'install':
-        return await writer.applyMeta({ kind: 'install-metadata', id: step.id, meta: step.meta })
+        return await writer.applyMeta({ kind: 'install-metadata', id, meta: step.meta })
       case 'release':
-        return await writer.applyMeta({ kind: 'mark-move', id: step.id, mark: null })
+        // A node that misses this ends its lease by itself.
+        await pauseWrites({ kind: 'end', id, sparesAbsent: true }).catch(() => {})
+        if (state.meta.move !== undefined) await writer.applyMeta({ kind: 'mark-move', id, mark: null })
+        return
       default:
         throw new HyperbyteError('invalid', 'this is no step of a move')
     }
   }
 
-  async #retire(step: MoveStep): Promise<void> {
+  async #freeze({ id }: MoveStep): Promise<void> {
     const { state, pauseWrites, views } = this.#parts
-    requirePhase(state.meta, ['paused', 'retired'])
-    if (state.meta.move!.phase === 'paused') {
-      await pauseWrites({ kind: 'finish-views', id: step.id })
-      const [obstacle] = findObstacles(state, views())
-      if (obstacle !== undefined) throw new HyperbyteError('conflict', obstacle)
-    }
-    await this.#enter('retired', step)
+    await pauseWrites({ kind: 'finish-views', id })
+    const [obstacle] = findObstacles(state, views())
+    if (obstacle !== undefined) throw new HyperbyteError('conflict', obstacle)
+    await pauseWrites({ kind: 'freeze', id })
     await catchUpWithAll(state)
+  }
+
+  /** The second renewal proves that each node still had its lease when it learnt of the mark, and so has taken no change in between. */
+  async #commit(step: MoveStep): Promise<void> {
+    const { writer, pauseWrites } = this.#parts
+    const { id } = step
+    await pauseWrites({ kind: 'renew', id })
+    try {
+      await this.#enter('paused', step)
+      await pauseWrites({ kind: 'renew', id })
+    } catch (error) {
+      await writer.applyMeta({ kind: 'mark-move', id, mark: null })
+      throw error
+    }
   }
 
   /** Resolves when the changes that the nodes have admitted before the phase have ended. */

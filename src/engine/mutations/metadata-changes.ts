@@ -14,6 +14,7 @@ import type { TableName } from '../domain/table-name.js'
 import { ALL_TIME } from '../domain/time-range.js'
 import { applyAgreedCommand, applyMetaCommand } from '../metadata/apply-meta-command.js'
 import type { MetaCommand, MetaState } from '../metadata/meta-state.js'
+import { GATES_LEVEL } from '../metadata/meta-state.js'
 import type { RemovedRows } from '../metadata/removed-rows.js'
 import { keepShardDurations } from '../metadata/shard-durations.js'
 import { hasTagTokens } from '../metadata/tokens.js'
@@ -27,7 +28,7 @@ import type { MetadataNote } from '../state/redo/redo-note.js'
 import { forgetDatabase, forgetSeries, takeTypeChanges } from '../state/stored-facts.js'
 import { NO_SERIES } from '../wal/series-keys.js'
 import { encodeRecord, type WalRecord } from '../wal/wal-record.js'
-import { planRevocations, withEndedScopes } from './end-access.js'
+import { planDrop, planRevocations } from './end-access.js'
 import type { RowDeletions } from './row-deletions.js'
 import { SnapshotRoom } from './snapshot-room.js'
 import { startView } from './start-view.js'
@@ -44,8 +45,6 @@ export class MetadataChanges {
   #unlogged: readonly DropRecord[] = []
   /** Called without a pause after each change. */
   onChange = (): void => {}
-  /** Whether a restore is replacing the database. Its tokens then keep their scopes. */
-  isReplaced = (_database: string): boolean => false
 
   /** `isIndexMirrored`: the row store fills the series index, and says itself which series remain after a drop. */
   constructor(state: EngineState, deletions: RowDeletions, { isIndexMirrored = false } = {}) {
@@ -159,8 +158,10 @@ export class MetadataChanges {
 
   /** Adds what only this engine knows, so that the command alone determines its result. */
   #complete(command: MetaCommand): MetaCommand {
-    if (command.kind === 'drop-database' && !this.isReplaced(command.name))
-      return withEndedScopes(this.#state.meta, command.name)
+    if (command.kind === 'keep-logins') this.#state.requireLevel(GATES_LEVEL, 'keeping authentication')
+    // The tokens keep their scopes on a database that a restore replaces.
+    if (command.kind === 'drop-database' && !this.#state.pauses.has(command.name))
+      return planDrop(this.#state, command.name)
     if (command.kind === 'create-view') return startView(this.#state, command)
     if (command.kind !== 'alter-retention-policy') return command
     const { database, policy } = command

@@ -1,4 +1,4 @@
-/** The steps of a pause of writes, as they travel between nodes. write/write-pauses.ts takes them. */
+/** The steps of a pause of writes, as they travel between nodes. state/write-pauses.ts takes them. */
 
 import type { TableName } from '../domain/table-name.js'
 import type { MovePhase } from '../metadata/meta-state.js'
@@ -15,12 +15,16 @@ export interface PauseScope {
   readonly databases: readonly string[]
   readonly slice?: PausedSlice | undefined
   readonly isForServer?: boolean
+  /** The pause is that of a move to `peer`, and lapses after `leaseMs`. */
+  readonly move?: { readonly peer: string; readonly leaseMs: number }
 }
 
 /** `sparesAbsent`: a cluster leaves out the nodes that it cannot reach. */
 export type PauseStep = { readonly id: string; readonly sparesAbsent?: boolean } & (
   | ({ readonly kind: 'begin' } & PauseScope)
   | { readonly kind: 'renew' | 'end' }
+  /** Of a move: its pause holds back the views too. */
+  | { readonly kind: 'freeze' }
   /** Of a move: waits until the node is in this phase, and its earlier changes have ended. */
   | { readonly kind: 'settle'; readonly phase: MovePhase }
   /** Of a move: waits until the views have computed all changes that the node knows of. */

@@ -45,6 +45,8 @@ export interface Catalog {
   /** The rollups of a policy, finest first. */
   rollupsOf(database: string, retentionPolicy: string): readonly Rollup[]
   database(name: string): Database | undefined
+  /** Throws `unavailable` while a state hides the series and fields of the database. The members that return those call it. */
+  checkLookup(database: string): void
   /** `database` must exist. */
   seriesTable(database: string): SeriesTable
   seriesIndex(database: string): SeriesIndex
@@ -52,6 +54,8 @@ export interface Catalog {
   measurementsOf(database: string, retentionPolicy: string): readonly string[]
   /** All types that each field has in the shards that overlap `range`. Empty when the table does not exist. */
   fieldTypes(table: TableName, range: TimeRange): ReadonlyMap<string, ReadonlySet<FieldType>>
+  /** Runs work that shows the names of fields, such as the expansion of `*`. A narrowed catalog hides those of other series meanwhile, and may repeat the work. */
+  listFields<T>(list: () => T | Promise<T>, signal: EndSignal): Promise<T>
   /** Counts the memtables and files that a scan of `range` reads, for EXPLAIN. */
   tableFacts(table: TableName, range: TimeRange): TableFacts
   /** Sorted by time. */
@@ -209,6 +213,8 @@ export interface QueryRequest {
   readonly passedTypes?: readonly FieldType[]
   /** `rollups=off`: statements take a rollup for an ordinary view, and lists leave out mapped names. */
   readonly isStoredOnly?: boolean
+  /** The query is of a restore, a move or a comparison, so it also reads what the state gate refuses to clients. */
+  readonly isMaintenance?: boolean
   /** Called with the plan of each read of storage. */
   readonly onPlan?: OnPlan
   /** Called before the first event, when some nodes of a cluster that may have more rows have not answered. */

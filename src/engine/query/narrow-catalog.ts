@@ -10,10 +10,15 @@ import type { AllowedTag } from '../metadata/series/allowed-tag.js'
 import { NarrowedIndex } from '../metadata/tag-index/narrowed-index.js'
 import type { SeriesIndex } from '../metadata/tag-index/series-index.js'
 import type { Catalog } from './catalog.js'
+import { type FieldSearch, findLiveFields } from './live-fields.js'
 
 const NO_FIELDS: ReadonlyMap<string, ReadonlySet<FieldType>> = new Map()
 
-/** Without a tag, returns `whole`. The result must not outlive its request. */
+interface FieldListing extends FieldSearch {
+  fields?: typeof NO_FIELDS
+}
+
+/** Without a tag, returns `whole`. The result must not outlive its request, whose statements run one after the other. */
 export function narrowCatalog(whole: Catalog, tag: AllowedTag | undefined): Catalog {
   if (tag === undefined) return whole
   // A database that is dropped and created again has another index.
@@ -25,6 +30,35 @@ export function narrowCatalog(whole: Catalog, tag: AllowedTag | undefined): Cata
     )
   // SHOW statements ask again for each measurement. The whole list is another array after each change.
   const lists = new Map<readonly string[], readonly string[]>()
+  /** Null outside `listFields`. */
+  let listing: Map<string, FieldListing> | null = null
+  const fieldTypes: Catalog['fieldTypes'] = (table, range) => {
+    if (!seriesIndex(table.database).hasMeasurement(table.measurement)) return NO_FIELDS
+    if (listing === null) return whole.fieldTypes(table, range)
+    const key = [table.database, table.retentionPolicy, table.measurement, range.startNs, range.endNs].join('\0')
+    return listing.getOrInsert(key, { table, range }).fields ?? NO_FIELDS
+  }
+  // Only a read tells which fields the series have, and `fieldTypes` cannot wait. So a run notes what it asks for, and the next one gets it.
+  const listFields: Catalog['listFields'] = async (list, signal) => {
+    listing = new Map()
+    try {
+      for (;;) {
+        const outcome = Promise.try(list)
+        await Promise.allSettled([outcome])
+        const asked = [...listing.values()].filter(({ fields }) => fields === undefined)
+        if (asked.length === 0) return await outcome
+        const parts = {
+          seriesIndex,
+          fieldTypes: whole.fieldTypes,
+          shardGroups: whole.shardGroups,
+          scanner: whole.scanner,
+        }
+        for (const search of asked) search.fields = await findLiveFields(parts, search, signal)
+      }
+    } finally {
+      listing = null
+    }
+  }
   return {
     isNarrowed: true,
     seriesIndex,
@@ -34,8 +68,8 @@ export function narrowCatalog(whole: Catalog, tag: AllowedTag | undefined): Cata
         names.filter((name) => index.hasMeasurement(name)),
       )
     },
-    fieldTypes: (table, range) =>
-      seriesIndex(table.database).hasMeasurement(table.measurement) ? whole.fieldTypes(table, range) : NO_FIELDS,
+    fieldTypes,
+    listFields,
 
     // These take ordinals, which come from the index.
     seriesTable: whole.seriesTable,
@@ -61,6 +95,7 @@ export function narrowCatalog(whole: Catalog, tag: AllowedTag | undefined): Cata
     deletedWhileDropped: whole.deletedWhileDropped,
     rollupsOf: whole.rollupsOf,
     database: whole.database,
+    checkLookup: whole.checkLookup,
     shardGroups: whole.shardGroups,
     numberedShardGroups: whole.numberedShardGroups,
   }

@@ -43,6 +43,8 @@ export type MetaStatement = Exclude<
 
 export interface MetaStatementContext extends DeletionContext, Pick<ViewPlanContext, 'storedPoints'> {
   readonly queries: RunningQueries
+  /** The name of the client's login. */
+  readonly user?: string | undefined
   /** When absent, SHOW STATS and SHOW DIAGNOSTICS return nothing. */
   readonly self?: { readonly reports: SelfReports; readonly indexBytes: () => number }
   readonly views?: {
@@ -85,13 +87,18 @@ export async function* runMetaStatement(
       yield* showTagValues(statement, context)
       return
     case 'show-field-keys':
-      yield* showFieldKeys(statement, context)
+      yield* await context.catalog.listFields(() => [...showFieldKeys(statement, context)], context.pace.signal)
+      return
+    case 'show-field-key-cardinality':
+      yield* await context.catalog.listFields(
+        () => Array.fromAsync(showCardinality(statement, context)),
+        context.pace.signal,
+      )
       return
     case 'show-series-cardinality':
     case 'show-measurement-cardinality':
     case 'show-tag-key-cardinality':
     case 'show-tag-values-cardinality':
-    case 'show-field-key-cardinality':
       yield* showCardinality(statement, context)
       return
     case 'show-retention-policies':
@@ -104,10 +111,10 @@ export async function* runMetaStatement(
       yield* showGrants(statement.user, meta)
       return
     case 'show-continuous-queries':
-      yield* showContinuousQueries(meta)
+      yield* showContinuousQueries(context)
       return
     case 'show-queries':
-      yield* showQueries(context.queries.list())
+      yield* showQueries(context.queries.list(), context)
       return
     case 'kill-query':
       return context.queries.kill(statement.queryId)

@@ -9,6 +9,7 @@ import { startStream } from '../domain/work/start-stream.js'
 import type { Pieces } from '../domain/work/steps.js'
 import type { SelectStatement } from '../influxql/ast.js'
 import { isPriorFill } from '../influxql/prior-fill.js'
+import { hasNode } from '../influxql/walk-expr.js'
 import { hasRollups } from '../metadata/view-changes.js'
 import { mergeRows } from './operators/merge-rows.js'
 import type { Rows } from './operators/rows.js'
@@ -45,8 +46,17 @@ export async function* runSelect(statement: SelectStatement, context: SelectCont
 
 /** Plans the statement, with the rollups that it needs. Throws the errors that `runSelect` throws before its first frame. */
 export function planRouted(statement: SelectStatement, context: SelectContext): Promise<SelectPlan> {
-  const planned = context.pace.run(planSelect(statement, context))
-  return hasRollups(context.catalog.meta) ? planned.then((plan) => routeSelect(statement, plan, context)) : planned
+  const { catalog, pace } = context
+  const run = () => pace.run(planSelect(statement, context))
+  const planned = catalog.isNarrowed && expandsFields(statement) ? catalog.listFields(run, pace.signal) : run()
+  return hasRollups(catalog.meta) ? planned.then((plan) => routeSelect(statement, plan, context)) : planned
+}
+
+function expandsFields({ fields, sources }: SelectStatement): boolean {
+  return (
+    fields.some(({ expr }) => hasNode(expr, ({ kind }) => kind === 'wildcard' || kind === 'regex')) ||
+    sources.some((source) => source.kind === 'subquery' && expandsFields(source.statement))
+  )
 }
 
 export async function* runPlan(plan: SelectPlan, context: SelectContext): AsyncGenerator<SeriesFrame> {

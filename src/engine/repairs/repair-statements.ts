@@ -275,11 +275,8 @@ export class RepairStatements {
       ...progress,
       ...(saved.size > 0 && { saved }),
     }
-    await rows.writer.applyMeta({
-      kind: 'create-repair',
-      repair,
-      durations: durationsOf(state, database, tables[0].retentionPolicy),
-    })
+    const durations = durationsOf(state, database, tables[0].retentionPolicy)
+    await state.pauses.admitChange('change', () => rows.writer.applyMeta({ kind: 'create-repair', repair, durations }))
     state.options.log.info('repair begins', { id, database, points: expectedCount })
     return id
   }

@@ -90,7 +90,6 @@ export class SliceRun {
     const { agreement } = state.options
     await checkRoom(state, 0)
     agreement?.checkWrite()
-    agreement?.checkQuery({ needsRows: true })
     const silent = (await agreement?.catchUp('all-rows', PURPOSE)) ?? []
     if (silent.length > 0) {
       const text = `node ${silent.join(', ')} does not answer, and may have points that no other node has`

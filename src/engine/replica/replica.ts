@@ -6,8 +6,8 @@ import type { TableShard } from '../domain/table-shard.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { MetaCommand } from '../metadata/meta-state.js'
 import type { FileEntry } from '../registry/file-entry.js'
+import type { WritePauses } from '../state/write-pauses.js'
 import type { DayDigests, DigestScope, ScopeDigest } from '../upkeep/digests/digest-tree.js'
-import type { WritePauses } from '../write/write-pauses.js'
 import type { LateWrites } from './late-writes.js'
 
 /** A part of a node's log. */

@@ -7,7 +7,6 @@
 import { type Consistency, silentNodesWarning } from '../domain/consistency.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
-import { checkMovedRows } from '../metadata/move-mark.js'
 import type { Agreement, CatchUpScope } from '../ports/agreement.js'
 import type { Catalog, QueryRequest } from '../query/catalog.js'
 import { untilEnded } from '../query/pace.js'
@@ -17,11 +16,13 @@ import type { RunningQueries, RunningQuery } from '../query/running-queries.js'
 import type { StatementStatistics } from '../query/statement-statistics.js'
 import type { RowStore } from '../state/row-store.js'
 import type { SliceLocks } from '../state/slice-locks.js'
+import type { StateGate } from '../state/state-gate.js'
 
 export interface AdmissionParts {
   /** Absent on a single node. */
   readonly agreement?: Pick<Agreement, 'checkQuery' | 'catchUp' | 'readConsistency'> | undefined
   readonly rows?: Pick<RowStore, 'checkReadable'>
+  readonly gate?: Pick<StateGate, 'check'>
   readonly catalog: Catalog
   readonly queries: RunningQueries
   readonly locks?: Pick<SliceLocks, 'isAwaited'> | undefined
@@ -48,7 +49,7 @@ export interface QueryDemands {
 
 type Asked = Pick<
   QueryRequest,
-  'database' | 'user' | 'observer' | 'limits' | 'signal' | 'consistency' | 'onSilentNodes' | 'reader' | 'isStoredOnly'
+  'database' | 'user' | 'observer' | 'limits' | 'signal' | 'consistency' | 'onSilentNodes' | 'reader' | 'isMaintenance'
 >
 
 interface CaughtUp {
@@ -85,8 +86,7 @@ export async function admitQuery(demands: QueryDemands, asked: Asked, parts: Adm
   }
   if (demands.readsRows) parts.rows?.checkReadable()
   const readsRows = demands.readsRows ?? demands.hasRead
-  const lack = readsRows ? checkMovedRows(parts.catalog.meta, asked.isStoredOnly ?? false) : null
-  if (lack !== null) throw new HyperbyteError('unavailable', lack)
+  if (readsRows) parts.gate?.check(asked.isMaintenance ? 'maintenance' : 'query')
   const { maxConcurrentQueries: countMax = 0 } = asked.limits
   if (countMax > 0 && queries.count >= countMax) {
     throw new HyperbyteError('limit-exceeded', `max-concurrent-queries limit exceeded(${queries.count}, ${countMax})`)

@@ -7,8 +7,14 @@ import type { ViewState } from '../state/views/view-state.js'
 import { rollupGrowth } from '../views/rollup-growth.js'
 import { rollupsOf } from '../views/rollup-seams.js'
 
-export function makeCatalog(state: ViewState, rows: RowStore): Catalog {
+/** Every language finds its series and fields here, so none can read a database without passing `checkLookup`. */
+export function makeCatalog(state: ViewState, rows: RowStore, checkLookup: Catalog['checkLookup']): Catalog {
+  const runtimeOf = (database: string) => {
+    checkLookup(database)
+    return state.runtime(database)
+  }
   return {
+    checkLookup,
     get meta() {
       return state.meta
     },
@@ -17,8 +23,12 @@ export function makeCatalog(state: ViewState, rows: RowStore): Catalog {
     },
     isNarrowed: false,
     isScramStored: state.options.isScramWanted === true,
-    viewRefusal: rows.refusals?.views ?? null,
-    rollupRefusal: rows.refusals?.rollups ?? null,
+    get viewRefusal() {
+      return rows.refusals?.views ?? null
+    },
+    get rollupRefusal() {
+      return rows.refusals?.rollups ?? null
+    },
     checkRollupRoom: (database, policies) => state.metadataMemory.checkJob(rollupGrowth(state, database, policies)),
     trustedNowNs: (durationNs) => state.trustedClock.nowNs(durationNs),
     deletedWhileDropped: (database, policies, measurement) =>
@@ -26,9 +36,11 @@ export function makeCatalog(state: ViewState, rows: RowStore): Catalog {
     rollupsOf: (database, retentionPolicy) => rollupsOf(state, database, retentionPolicy),
     database: (name) => state.database(name),
     seriesTable: (database) => state.runtime(database).seriesTable,
-    seriesIndex: (database) => state.runtime(database).seriesIndex,
-    measurementsOf: (database, retentionPolicy) => state.measurementsOf(database, retentionPolicy),
-    fieldTypes: (table, range) => state.fieldTypes(table, range),
+    seriesIndex: (database) => runtimeOf(database).seriesIndex,
+    measurementsOf: (database, retentionPolicy) => runtimeOf(database).fieldTypes.measurementsOf(retentionPolicy),
+    fieldTypes: ({ database, retentionPolicy, measurement }, range) =>
+      runtimeOf(database).fieldTypes.typesIn(retentionPolicy, measurement, range),
+    listFields: async (list) => await list(),
     tableFacts: (table, range) => ({
       shardGroupCount: state
         .runtime(table.database)

@@ -277,6 +277,7 @@ function framesOf(
     case 'undo-repair':
     case 'drop-repair': {
       if (stage.repairs === undefined) throw new HyperbyteError('unsupported', 'this engine has no repairs')
+      if (statement.kind === 'repair') stage.catalog.checkLookup(statement.source.database || request.database)
       // As its job does, a repair reads any number of points.
       const pace = new Pace({ signal: request.signal, pointCountMax: 0, progress, resources: stage.queries })
       return stage.repairs.run(statement, { request, pace, warnings })
@@ -291,7 +292,7 @@ function framesOf(
       return explainAnalyze(statement.statement, context, { nowMs: () => stage.queries.nowMs(), progress })
     }
     default: {
-      const { database, retentionPolicy, nowNs, authorizer, isStoredOnly } = request
+      const { database, retentionPolicy, nowNs, authorizer, user, isStoredOnly } = request
       const { catalog, pace } = selectContext(request, stage, progress, warnings)
       const isFirstAdmin = statementId === 0 && authorizer?.isBootstrap === true
       const warn = (text: string): void => {
@@ -303,6 +304,7 @@ function framesOf(
         retentionPolicy,
         nowNs,
         authorizer,
+        user,
         isStoredOnly,
         pace,
         isFirstAdmin,

@@ -22,6 +22,8 @@ import { DatabaseRuntime } from './database-runtime.js'
 import { Idleness } from './idleness.js'
 import { MetadataMemory } from './metadata-memory.js'
 import { SliceLocks } from './slice-locks.js'
+import { StateGate } from './state-gate.js'
+import { WritePauses } from './write-pauses.js'
 
 /** What all parts get. Only load-state.ts and metadata-changes.ts replace `meta` and add databases. */
 export type Metadata = Readonly<Omit<EngineMetadata, 'addRuntime' | 'beginStamps'>>
@@ -37,6 +39,8 @@ export class EngineMetadata {
   readonly metadataMemory: MetadataMemory = new MetadataMemory(this)
   readonly shardGroups = new ShardGroups()
   readonly locks = new SliceLocks()
+  readonly gate: StateGate = new StateGate(this)
+  readonly pauses: WritePauses = new WritePauses(this, () => this.options.monotonicMs())
   readonly idleness = new Idleness()
   readonly safety = new SafetyChecks()
   /** Made at the first start. */
@@ -68,6 +72,12 @@ export class EngineMetadata {
   /** Whether all nodes of the cluster speak this version of its protocol. True on a single node. */
   hasLevel(level: number): boolean {
     return this.options.agreement === undefined || (this.meta.level ?? 0) >= level
+  }
+
+  /** Throws `unsupported` while a node of an older release would not know `what`. */
+  requireLevel(level: number, what: string): void {
+    if (!this.hasLevel(level))
+      throw new HyperbyteError('unsupported', `${what} needs all nodes of the cluster upgraded to this release`)
   }
 
   database(name: string): Database | undefined {

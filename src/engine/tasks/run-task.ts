@@ -20,8 +20,6 @@ export interface TaskParts {
   readonly catalog: Catalog
   readonly flux: FluxEngine
   readonly apply: (command: MetaCommand) => Promise<void>
-  /** The databases that a restore is about to drop, or has dropped. */
-  readonly replaced: () => readonly string[]
 }
 
 /** What the program decides about a run. */
@@ -63,7 +61,7 @@ export async function runTask(
       signal,
       ...(hasLastSuccess && { lastSuccessNs }),
       checkRead: (read) => {
-        checkWhole(parts, read.database)
+        parts.state.gate.check('schedule', read.database)
         if (startedNs - dueNs > DELAY_NS_MAX) lateGuardOf(parts, dueNs)(read)
       },
     }
@@ -72,7 +70,8 @@ export async function runTask(
     failure = error as Error
   }
   const code = failure instanceof HyperbyteError ? failure.code : null
-  const mayComeBack = code === 'database-not-found' && parts.replaced().length > 0
+  const mayComeBack =
+    code === 'database-not-found' && parts.state.pauses.list().some(({ databases }) => databases.length > 0)
   const error = failure && explainFailure(failure, definition, authorizer).slice(0, ERROR_CHARACTERS_MAX)
   return {
     run: { id, scheduledNs, startedNs, finishedNs: options.nowNs(), error },
@@ -124,14 +123,6 @@ function sparingRollups(authorizer: FluxAuthorizer, state: Metadata): FluxAuthor
     )
   }
   return { ...authorizer, mayWrite }
-}
-
-function checkWhole({ state, replaced }: TaskParts, database: string): void {
-  if (!state.database(database)?.isRestoring && !replaced().includes(database)) return
-  throw new HyperbyteError(
-    'unavailable',
-    `the run waits for the restore of ${database}; if that has stopped, resume it or restore again`,
-  )
 }
 
 /** A late run must find all points that a punctual one would have found. Otherwise it would replace results by partial ones. */

@@ -37,18 +37,11 @@ export class TaskRunner {
     return (await import('./change-option.js')).changeOption(flux, change)
   }
 
-  /** Makes the runs that read the database wait, or lets them go on. */
-  async markRestoring(database: string, isRestoring: boolean): Promise<void> {
-    const { state, apply } = this.#parts
-    // This node may lag, so only a single server can tell that nothing changes.
-    if (state.options.agreement === undefined && !isRestoring && !state.database(database)?.isRestoring) return
-    await apply({ kind: 'mark-restoring', database, isRestoring })
-  }
-
   /** Resolves when the runs have started. The signal of the context ends them. */
   async startDue(context: TaskContext): Promise<void> {
-    const { tasks, move } = this.#parts.state.meta
-    if (move === undefined && (tasks !== undefined || this.#scheduler !== null)) (await this.#load()).startDue(context)
+    const { meta, gate } = this.#parts.state
+    if ((meta.tasks !== undefined || this.#scheduler !== null) && gate.admits('schedule'))
+      (await this.#load()).startDue(context)
   }
 
   /** Resolves when no run of `startDue` is under way. */

@@ -73,8 +73,8 @@ export class ContinuousQueries {
     if (this.#state.options.agreement?.isLeader === false) return
     await this.#forgetDropped()
     for (const query of this.list()) {
-      if (signal.aborted || this.#state.meta.move !== undefined) return
-      await this.#runIfDue(query, nowNs, signal)
+      if (signal.aborted) return
+      if (this.#state.gate.admits('schedule', query.database)) await this.#runIfDue(query, nowNs, signal)
     }
   }
 

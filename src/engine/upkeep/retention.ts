@@ -85,7 +85,7 @@ export class Retention implements RetentionControl {
   async #enforce(): Promise<void> {
     const { log, onEvent } = this.#state.options
     await this.look()
-    if (!this.#rows.isExpiring || this.#state.meta.move !== undefined) return
+    if (!this.#rows.isExpiring || !this.#state.gate.admits('expiry')) return
     await this.#holds.prepare()
     const expired = await this.#count(await this.#groupsToDrop())
     for await (const group of this.#rows.expire(this.#whileExpired(expired))) {

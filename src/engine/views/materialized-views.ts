@@ -17,7 +17,6 @@ import { formatTime } from '../influxql/print-expr.js'
 import { addBuckets, type BucketList, bucketListOf, EACH_MEASUREMENT, NO_BUCKETS } from '../metadata/bucket-list.js'
 import { keptInEachGroup, keptTimes } from '../metadata/kept-list.js'
 import { NOTHING_MISSING } from '../metadata/materialized-view.js'
-import { checkMove } from '../metadata/move-mark.js'
 import { changesPolicy, isRunning } from '../metadata/repair.js'
 import { isBeingRepaired, repairsOf } from '../metadata/repair-changes.js'
 import { bucketCount } from '../query/operators/window.js'
@@ -166,8 +165,8 @@ export class MaterializedViews {
   }
 
   async #runTurn(signal: AbortSignal): Promise<boolean> {
-    const { changedBuckets, options, meta } = this.#parts.state
-    if (checkMove(meta, 'view') !== null) return false
+    const { changedBuckets, options, gate } = this.#parts.state
+    if (!gate.admits('view')) return false
     const clientCount = (): number => this.#parts.writtenCount() - this.#writtenCount
     const countBefore = clientCount()
     const startMs = options.monotonicMs()

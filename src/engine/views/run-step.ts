@@ -60,7 +60,6 @@ export async function runStep(
   if (waiting.size === 0) return null
   // A node with a wrong clock, or without all rows, must not begin.
   agreement?.checkWrite()
-  agreement?.checkQuery({ needsRows: true })
   const { runs, buckets } = planStep(
     gapsFirst(waiting, definition.history?.gaps ?? [], bounds),
     view.window,

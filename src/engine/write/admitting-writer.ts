@@ -1,16 +1,29 @@
-/** Passes the changes of statements through the pauses, so that a move can refuse them and wait for their end. */
+/** Passes the changes of statements through the state gate, and lets a move wait for their end. */
 
-import type { Changer } from '../metadata/move-mark.js'
+import type { MetaCommand } from '../metadata/meta-state.js'
 import type { CatalogWriter } from '../query/catalog.js'
-import type { WritePauses } from './write-pauses.js'
+import type { WritePauses } from '../state/write-pauses.js'
 
-/** `remover` is whom a removal of rows counts as. Its `writeRows` must ask the pauses itself. */
-export function admittingWriter(writer: CatalogWriter, pauses: WritePauses, remover: Changer): CatalogWriter {
+/** `removal` is the activity that a removal of rows counts as. The writer's `writeRows` must ask the pauses itself. */
+export function admittingWriter(writer: CatalogWriter, pauses: WritePauses, removal: 'delete' | 'view'): CatalogWriter {
   return {
     ...writer,
-    applyMeta: (command) => pauses.admitChange('client', () => writer.applyMeta(command)),
-    dropMeasurement: (...names) => pauses.admitChange(remover, () => writer.dropMeasurement(...names)),
-    deleteRows: (...rows) => pauses.admitChange(remover, () => writer.deleteRows(...rows)),
-    dropShard: (id) => pauses.admitChange(remover, () => writer.dropShard(id)),
+    applyMeta: (command) =>
+      pauses.admitChange(
+        isRevocation(command) ? 'revoke' : 'change',
+        () => writer.applyMeta(command),
+        command.kind === 'revoke' ? command.database : undefined,
+      ),
+    dropMeasurement: (...names) => pauses.admitChange(removal, () => writer.dropMeasurement(...names)),
+    deleteRows: (...rows) => pauses.admitChange(removal, () => writer.deleteRows(...rows)),
+    dropShard: (id) => pauses.admitChange(removal, () => writer.dropShard(id)),
   }
+}
+
+/** A new password ends the old one. */
+function isRevocation(command: MetaCommand): boolean {
+  if (command.kind === 'set-admin') return !command.isAdmin
+  if (command.kind === 'change-token' || command.kind === 'change-user')
+    return command.isInactive === true || command.isLoggedOut === true
+  return ['revoke-token', 'revoke', 'drop-user', 'set-password'].includes(command.kind)
 }

@@ -4,6 +4,8 @@
  *
  * - A new field must not be named like a tag, and a new tag not like a field. A field hides the tag of its name.
  * - A field keeps its type in all shard groups. Otherwise the first point of a group would decide the type for everybody.
+ *
+ * Only a field that still has a value holds its name and its type like this, so deleting a faulty device's series frees both.
  */
 
 import type { FieldType } from '../domain/field-type.js'
@@ -17,11 +19,14 @@ import type { LimitCheck } from '../metadata/series/series-limits.js'
 import type { Tag } from '../metadata/series/series-table.js'
 import { rollupField } from '../query/rollups/rollup.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
+import type { HeldFields } from './held-fields.js'
 
 const NAMED_VALUES_MAX = 3
+const TYPE_REMEDY = 'send that type or another name, or let an admin delete or REPAIR the values of that type'
 
 export interface TaggedTarget {
   readonly runtime: DatabaseRuntime
+  readonly held: HeldFields
   readonly database: Database
   readonly policy: string
 }
@@ -80,7 +85,7 @@ class MeasurementNames {
     const added = tags.map(([key]) => key).filter((key) => !this.#tagKeys.has(key))
     // All policies share their tags.
     const { retentionPolicies } = this.#target.database
-    const taken = added.find((key) => retentionPolicies.some(({ name }) => this.#typeOf(key, name) !== undefined))
+    const taken = added.find((key) => retentionPolicies.some(({ name }) => this.#heldTypeOf(key, name) !== undefined))
     if (taken !== undefined) return this.#describeTaken('tag', taken, 'field')
     for (const key of added) this.#tagKeys.add(key)
     return null
@@ -89,9 +94,10 @@ class MeasurementNames {
   admitFields({ fields }: Shape): string | null {
     const added = new Map<string, FieldType>()
     for (const { name, type } of fields) {
-      const known = added.get(name) ?? this.#typeOf(name, this.#target.policy)
+      const known = added.get(name) ?? this.#heldTypeOf(name, this.#target.policy, type)
       if (known === type) continue
-      if (known !== undefined) return describeTypeConflict(this.#measurement, { name, type, known })
+      if (known !== undefined)
+        return `${describeTypeConflict(this.#measurement, { name, type, known })}; ${TYPE_REMEDY}`
       if (this.#tagKeys.has(name)) return this.#describeTaken('field', name, 'tag')
       added.set(name, type)
     }
@@ -99,11 +105,18 @@ class MeasurementNames {
     return null
   }
 
-  /** After an admin has changed a type, the newest one counts. A rollup still has the type of a field whose raw points have expired. */
-  #typeOf(field: string, policy: string): FieldType | undefined {
-    const { runtime, database } = this.#target
-    const typeIn = (retentionPolicy: string, name: string) =>
-      runtime.fieldTypes.newestTypeOf(retentionPolicy, this.#measurement, name)
+  /**
+   * The type that the field holds, if any. After an admin has changed a type, the newest one counts. A rollup still has the type of a field
+   * whose raw points have expired. For the `sent` type, it does not matter whether the field has a value.
+   */
+  #heldTypeOf(field: string, policy: string, sent?: FieldType): FieldType | undefined {
+    const { runtime, database, held } = this.#target
+    const measurement = this.#measurement
+    const typeIn = (retentionPolicy: string, name: string) => {
+      const type = runtime.fieldTypes.newestTypeOf(retentionPolicy, measurement, name)
+      if (type === undefined || type === sent) return type
+      return held.has({ database: database.name, retentionPolicy, measurement }, { name, type }) ? type : undefined
+    }
     let type = this.#addedTypes.get(field) ?? typeIn(policy, field)
     for (const { definition } of database.views ?? []) {
       if (definition.rollup !== undefined && definition.sourcePolicy === policy)

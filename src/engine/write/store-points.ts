@@ -19,19 +19,21 @@ import {
   type WritePolicy,
 } from '../metadata/check-batch.js'
 import { closedRollupsOf } from '../metadata/close-views.js'
-import type { Database, MetaState, RetentionPolicy } from '../metadata/meta-state.js'
+import type { Database, RetentionPolicy } from '../metadata/meta-state.js'
 import { COPIES_REFUSAL } from '../metadata/repair-changes.js'
 import { reservedTagKeys } from '../metadata/series/reserved-tag-keys.js'
 import type { ShardGroups } from '../metadata/shard-groups.js'
 import type { PointOrder, WriteOutcome } from '../ports/write-request.js'
+import type { Catalog } from '../query/catalog.js'
 import type { TrustedClock } from '../state/clock/trusted-clock.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'
 import type { RowStore } from '../state/row-store.js'
 import type { SliceLocks } from '../state/slice-locks.js'
 import { touchesOfWrite } from '../state/touches.js'
+import type { WritePauses } from '../state/write-pauses.js'
 import { checkTaggedWrite } from './check-tagged-write.js'
+import { HeldFields } from './held-fields.js'
 import { refuseAll } from './write-outcomes.js'
-import type { WritePauses } from './write-pauses.js'
 import type { WriteProofs } from './write-proofs.js'
 
 /** A new field needs two proofs, and more only when its claim is released or dropped meanwhile. */
@@ -39,7 +41,7 @@ const PROOF_COUNT_MAX = 6
 const LOCK_WAIT_MS_MAX = 10_000
 
 export interface WritePath {
-  readonly catalog: { readonly meta: MetaState }
+  readonly catalog: Catalog
   database(name: string): Database | undefined
   runtime(database: string): DatabaseRuntime
   readonly turns: EventLoopTurns
@@ -98,17 +100,23 @@ async function checkAndStore(
 ): Promise<WriteOutcome> {
   const { proofs } = path
   let claimedTypes: ClaimLookup | undefined
-  for (let proofCount = 0; ; proofCount++) {
+  const tagged = order.tag && { tag: order.tag, held: new HeldFields(runtime, order.nowNs) }
+  for (let proofCount = 0; ;) {
     const policy = currentPolicy(path, runtime, policyName)
     const reservedKeys = order.isCopy || order.isView ? [] : reservedTagKeys(path.catalog.meta)
     const allowed =
-      order.tag === undefined
+      tagged === undefined
         ? { batch: points.batch, refusals: [] }
-        : checkTaggedWrite(points.batch, order.tag, {
+        : checkTaggedWrite(points.batch, tagged.tag, {
             runtime,
+            held: tagged.held,
             database: path.database(runtime.name)!,
             policy: policyName,
           })
+    if (tagged?.held.isInDoubt) {
+      await tagged.held.learn(path.catalog)
+      continue
+    }
     const limited = order.isRestore
       ? { batch: allowed.batch, refusals: [] }
       : runtime.limits.check(allowed.batch, reservedKeys)
@@ -125,7 +133,7 @@ async function checkAndStore(
       return { writtenCount: storedCount, rejectedCount: pointCount - storedCount, message }
     }
     if (proofCount === PROOF_COUNT_MAX) throw typesChanging()
-    if (proofCount > 0) await proofs.claim(runtime.name, checked.newTypes)
+    if (proofCount++ > 0) await proofs.claim(runtime.name, checked.newTypes)
     claimedTypes = proofs.claimsOf(runtime.name, policyName, await proofs.prove(hasNewTypes))
   }
 }

@@ -2,7 +2,12 @@
 
 import { ClientError } from '../../client/client-error.js'
 import { HASHES_PATH, type HashedToken, type Hashes } from '../../client/documents/hash-documents.js'
-import { NAME_COUNT_MAX, TOKENS_PATH, type TokenAdmin } from '../../client/documents/token-documents.js'
+import {
+  type ListedTokens,
+  NAME_COUNT_MAX,
+  TOKENS_PATH,
+  type TokenAdmin,
+} from '../../client/documents/token-documents.js'
 import { HttpClient } from '../../client/http-client.js'
 import { listUsers } from '../../client/list-schema.js'
 import type { Target } from '../../client/target.js'
@@ -31,7 +36,7 @@ export async function ignoresLogins(target: Target): Promise<boolean> {
   if (!(target instanceof HttpClient)) return false
   const answer = await target.getJson(TOKENS_PATH).catch(asRefusal)
   if (answer instanceof ClientError) return false
-  const { tokens, is_auth_enabled: isChecked } = answer as Awaited<ReturnType<TokenAdmin['list']>>
+  const { tokens, is_auth_enabled: isChecked } = answer as ListedTokens
   return isChecked === false && (tokens.length > 0 || (await listUsers(target)).length > 0)
 }
 

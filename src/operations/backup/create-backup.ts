@@ -21,6 +21,7 @@ import {
   type PastRestore,
   type RegistrySelection,
   selectEntries,
+  unfinishedRestoresIn,
 } from '../../engine/index.js'
 import type { BlobStore } from '../../object-store/blob-store.js'
 import { rememberNodeOf } from './archive/recent-nodes.js'
@@ -85,6 +86,7 @@ type FoundInBackup = Pick<
   | 'log'
   | 'files'
   | 'missing'
+  | 'unfinished'
   | 'added'
 >
 
@@ -93,6 +95,7 @@ interface RegistryContent {
   readonly files: ManifestFile[]
   readonly databases: string[]
   readonly restores: PastRestore[]
+  readonly unfinished: string[]
   /**
    * All databases of the server, and all policies of the selected ones: names in the flags are checked against them.
    */
@@ -154,7 +157,7 @@ class Creation {
     const log = await this.#copyLog(checkpoint)
     pace.begin('registry', null, 0)
     const content = emptyContent()
-    const { files, databases, restores } = content
+    const { files, databases, restores, unfinished } = content
     const registry = await storeSegments(repository, this.#registry(checkpoint, content), compression, pace.take)
     this.#checkSelection(content)
     const copies = new FileCopies({ checkpoint, repository, jobCount, isReadBack: verify === 'new', pace })
@@ -174,6 +177,7 @@ class Creation {
       log: manifestLog,
       files,
       ...(added.missing.length === 0 ? {} : { missing: added.missing }),
+      ...(unfinished.length === 0 ? {} : { unfinished }),
       added: { files: added.count + logCount + registryCount, bytes: added.bytes + logBytes + registryBytes },
     })
     if (verify === 'all') {
@@ -312,12 +316,18 @@ class Creation {
 }
 
 function emptyContent(): RegistryContent {
-  return { files: [], databases: [], restores: [], known: { databases: new Set(), policies: new Set() } }
+  return {
+    files: [],
+    databases: [],
+    restores: [],
+    unfinished: [],
+    known: { databases: new Set(), policies: new Set() },
+  }
 }
 
 async function* noteContent(
   entries: ReturnType<typeof decodeRegistry>,
-  { files, databases, restores }: RegistryContent,
+  { files, databases, restores, unfinished }: RegistryContent,
 ): ReturnType<typeof decodeRegistry> {
   for await (const entry of entries) {
     const file = fileEntryOf(entry)
@@ -325,6 +335,7 @@ async function* noteContent(
     const meta = metadataOf(entry)
     databases.push(...(meta?.databases.keys() ?? []))
     restores.push(...(meta?.restores ?? []))
+    if (meta !== null) unfinished.push(...unfinishedRestoresIn(meta))
     yield entry
   }
 }

@@ -55,7 +55,7 @@ async function create(options: Options, repository: Repository | null, confirm: 
   const ids = sets.filter(({ state }) => state === 'complete').map(({ id }) => id)
   const id = isDryRun ? 'dry-run' : setIdOf(new Set(sets.map(({ id }) => id)), timeNs)
   const after = ids.filter((other) => other > id)
-  const outcomeOf = (databases: readonly string[], clickhouse: ClickHouseSet): CreateOutcome => {
+  const outcomeOf = ({ databases = [], unfinished = [] }: Partial<Done>, clickhouse: ClickHouseSet): CreateOutcome => {
     const sizes = Object.values(clickhouse.files)
     const added = { files: sizes.length, bytes: sizes.reduce((sum, size) => sum + size, 0) }
     const manifest: Manifest = {
@@ -63,24 +63,20 @@ async function create(options: Options, repository: Repository | null, confirm: 
       ...{ instance: owner, cluster: owner, node, program, labels, selection: null, verified: 'none' },
       ...{ databases, registry: NO_BLOB, log: NO_LOG, files: [], clickhouse, added },
       ...(after.length > 0 && { after }),
+      ...(unfinished.length > 0 && { unfinished }),
     }
     const news = { newFiles: added.files, newFileBytes: added.bytes, newLogBytes: 0, newRegistryBytes: 0 }
     return { manifest, elapsedMs: performance.now() - startedMs, ...news }
   }
-  if (repository === null || isDryRun) return outcomeOf([], { base, weights: [], bytes: origin.byteCount, files: {} })
+  if (repository === null || isDryRun) return outcomeOf({}, { base, weights: [], bytes: origin.byteCount, files: {} })
 
   await repository.beginSet(id, { started: new Date().toISOString(), instance: owner, type })
   let outcome: CreateOutcome
   try {
-    const { tasks, databases, weights, firstShardCount } = await copyTables(
-      options,
-      repository,
-      id,
-      base,
-      origin.byteCount,
-    )
+    const done = await copyTables(options, repository, id, base, origin.byteCount)
+    const { tasks, weights, firstShardCount } = done
     const bytes = tasks.reduce((sum, { totalBytes }) => sum + totalBytes, 0)
-    outcome = outcomeOf(databases, {
+    outcome = outcomeOf(done, {
       base,
       weights,
       ...(firstShardCount && { firstShardCount }),

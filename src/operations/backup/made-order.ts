@@ -8,7 +8,7 @@ import { eachAtOnce } from '../../engine/client.js'
 import type { LogPosition, Run } from '../../engine/index.js'
 import { BackupError } from './backup-error.js'
 import type { History } from './history.js'
-import { isSafetySet, type Manifest } from './repository/manifest.js'
+import { isSafetySet, isWhole, type Manifest } from './repository/manifest.js'
 import type { Repository, SetEntry } from './repository/repository.js'
 import { parseTimeNs, setTimeMs } from './set-id.js'
 
@@ -99,7 +99,7 @@ export async function readAllOrigins(repository: Repository): Promise<SetOrigin[
         instance: manifest.instance,
         restores: manifest.restores ?? [],
         databases: manifest.databases,
-        isWhole: manifest.missing === undefined,
+        isWhole: isWhole(manifest),
         isSelection: manifest.selection !== null,
         isSafety: isSafetySet(manifest),
         node: manifest.node,

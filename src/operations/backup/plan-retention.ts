@@ -12,7 +12,7 @@
  *
  * A long gap between two sets may be a clock that has jumped ahead, so it does not age the sets before it (`horizonMs`).
  *
- * A set that lacks files may not push out a whole one, so the rules are applied to whole sets alone as well.
+ * A set that lacks points may not push out a whole one, so the rules are applied to whole sets alone as well.
  */
 
 import { DAY_MS } from '../../engine/client.js'
@@ -31,7 +31,7 @@ export interface DatedSet extends MadeSet {
   readonly isPinned: boolean
   /** The rules apply to each group separately: sets of one database do not push out those of another. */
   readonly group: string
-  /** False when the server could not read some files. */
+  /** False when the server could not read some files, or a restore had not finished. */
   readonly isWhole: boolean
 }
 

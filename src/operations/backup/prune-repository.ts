@@ -13,7 +13,7 @@ import { checkPrune } from './check-prune.js'
 import { contentOf } from './content-of.js'
 import { inOrderMade, setsBefore } from './made-order.js'
 import { type DatedSet, horizonMs, planRetention, type RetentionPlan, type RetentionRules } from './plan-retention.js'
-import { blobsOf, isSafetySet, lineOf } from './repository/manifest.js'
+import { blobsOf, isSafetySet, isWhole, lineOf } from './repository/manifest.js'
 import { Repository, type SetEntry, setOfKey } from './repository/repository.js'
 import { withLock } from './repository/repository-lock.js'
 import { setTimeMs } from './set-id.js'
@@ -229,12 +229,18 @@ async function readNeeds(repository: Repository, sets: readonly SetEntry[], pace
     pace.signal.throwIfAborted()
     try {
       const manifest = await repository.manifest(id)
-      const isWhole = (manifest.missing ?? []).length === 0
       const blobs = [...blobsOf(manifest).keys()].map(toOne)
       // A safety set is never the latest, so it must not push out the set that is.
       const group = `${lineOf(manifest)} ${isSafetySet(manifest)}`
       const { base } = contentOf(manifest)
-      needs.set(id, { after: setsBefore(manifest), group, blobs, isWhole, base, keepMs: manifest.keepMs })
+      needs.set(id, {
+        after: setsBefore(manifest),
+        group,
+        blobs,
+        isWhole: isWhole(manifest),
+        base,
+        keepMs: manifest.keepMs,
+      })
     } catch (error) {
       if (!(error instanceof BackupError)) throw error
       needs.set(id, error)

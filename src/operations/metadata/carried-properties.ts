@@ -21,6 +21,8 @@ export const DATABASE_CARRIERS = {
   hasCopies: [],
   /** A restore sets and removes its own mark. */
   isRestoring: [],
+  /** It counts the drops of one server. A restore into that server brings it back with the tokens' scopes. */
+  generation: [],
 } as const satisfies Record<keyof Database, readonly Carrier[]>
 
 export const POLICY_CARRIERS = {

@@ -16,6 +16,8 @@ export interface MoveAbort extends Record<'source' | 'target' | 'heir', HttpClie
 
 export type TargetFate = 'emptied' | 'closed' | 'untouched'
 
+const CLOSING_MS_MAX = 30_000
+
 /** Without `isForced`, it throws unless the target shows that it has not cut over. */
 export async function abortMove(abort: MoveAbort): Promise<TargetFate> {
   const { source, record, isForced, signal } = abort
@@ -26,9 +28,10 @@ export async function abortMove(abort: MoveAbort): Promise<TargetFate> {
   const targetMark = found?.report.mark ?? null
   const id = mark?.id ?? record?.facts.id ?? targetMark?.id
   const isClosed = targetMark !== null && targetMark.id === id
+  const isSourceClosed = mark?.phase === 'paused' || mark?.phase === 'retired'
   // The step that opens the target may still be under way.
   const mayBeOpen = !isClosed || record?.facts.stage === 'opening'
-  if (mark?.phase === 'retired' && mayBeOpen && !isForced) {
+  if (isSourceClosed && mayBeOpen && !isForced) {
     throw new ClientError('conflict', 'the move has cut over, so the target may have changes that the source lacks', {
       hint: 'to go back without those changes, add --force',
     })
@@ -39,15 +42,17 @@ export async function abortMove(abort: MoveAbort): Promise<TargetFate> {
     if (isClosed && targetMark.phase === 'filling') {
       await takeStep(found.client, { kind: 'lay-out', ...step, layout: [] }, signal)
       fate = 'emptied'
-    } else if (mark?.phase === 'retired' && record !== null && targetMark === null) {
-      for (const kind of ['pause', 'retire'] as const) await takeStep(found.client, { kind, ...step }, signal)
+    } else if (isSourceClosed && record !== null && targetMark === null) {
+      await takeStep(found.client, { kind: 'pause', leaseMs: CLOSING_MS_MAX, ...step }, signal)
+      for (const kind of ['commit', 'retire'] as const) await takeStep(found.client, { kind, ...step }, signal)
       fate = 'closed'
     }
   }
   // Before the source changes, so that no later run installs its metadata.
   record?.remove()
-  if (mark?.phase === 'paused' || mark?.phase === 'retired')
-    await takeStep(source, { kind: 'release', ...mark }, signal)
+  // Without a mark, the source may still have the lease of a killed run.
+  if (id !== undefined && (isSourceClosed || mark === null))
+    await takeStep(source, { kind: 'release', id, peer: '' }, signal)
   if (fate === 'emptied') await takeStep(found!.client, { kind: 'release', ...targetMark! }, signal)
   return fate
 }

@@ -28,8 +28,13 @@ export function checkMove({ source, target }: Reports, facts: MoveFacts | null):
   if (source.hasClickHouse) refuse('a source on ClickHouse has no change feed', 'copy it with hyperbyte backfill run')
   if (target.mark === null && target.counts.database > 0)
     refuse('the target has databases', 'start it with an empty data directory and a new clickhouse.database')
-  // The target becomes a server of the source's version.
-  const needsLogin = ({ logins }: ServerReport) => logins === 'always' || (logins !== 'never' && source.isVersion2)
+  // The target gets the source's metadata.
+  const needsLogin = ({ authSetting }: ServerReport) => authSetting ?? source.needsLogins
+  if (target.authSetting === null && !needsLogin(target) && !needsLogin(source) && source.counts.token > 0)
+    refuse(
+      'the source has tokens that it does not check',
+      'set http.auth-enabled = false on the target too, and restart it',
+    )
   if (needsLogin(source) === needsLogin(target)) return
   const [locked, open] = needsLogin(source) ? ['source', 'target'] : ['target', 'source']
   refuse(

@@ -4,6 +4,7 @@
  * has each stage before its step is sent, so the command may be killed at any moment.
  */
 
+import { addAbortListener, once } from 'node:events'
 import { isDeepStrictEqual } from 'node:util'
 import { ClientError } from '../../client/client-error.js'
 import type { HttpClient } from '../../client/http-client.js'
@@ -18,7 +19,7 @@ export interface MoveRun extends MoveContext {
   readonly reports: Reports
   /** Reaches the target with the source's login, which is the only one there once the metadata is installed. */
   readonly heir: HttpClient
-  /** The longest pause of the source's writers before the metadata is installed. Null: no cut-over. */
+  /** The lease of the source's pause, which lasts until the commit. Null: no cut-over. */
   readonly pauseMsMax: number | null
 }
 
@@ -34,14 +35,20 @@ const CURRENT_MS = 5000
 export async function runMove(run: MoveRun): Promise<number | null> {
   const { record, pauseMsMax } = run
   let pauseStartMs: number | null = null
+  run.target.beginMaintenance()
+  // Before the commit, Ctrl-C does not wait for a target that may be silent. After it, the move goes on to its end.
+  using _ = addAbortListener(run.signal, () => record.facts.stage === 'copying' && run.target.abandon())
   if (record.facts.stage === 'copying') {
     await prepare(run)
     const catchUp = new CatchUp(run)
     if (pauseMsMax === null) return await follow(run, catchUp, CURRENT_MS).then(() => null)
-    pauseStartMs = await retireSource(run, catchUp, pauseMsMax)
+    pauseStartMs = await closeSource(run, catchUp, pauseMsMax)
   }
   if (record.facts.stage === 'installing') await install(run)
-  if (record.facts.stage === 'opening') await release(run, 'heir')
+  if (record.facts.stage === 'opening') {
+    await release(run, 'heir')
+    await takeStep(run.source, { kind: 'retire', id: record.facts.id, peer: run.target.name }, NEVER)
+  }
   record.save({ stage: 'done' })
   return pauseStartMs === null ? null : performance.now() - pauseStartMs
 }
@@ -49,7 +56,7 @@ export async function runMove(run: MoveRun): Promise<number | null> {
 async function prepare(run: MoveRun): Promise<void> {
   const { source, target, record, reports, signal } = run
   // A killed run may have left the writers waiting.
-  if (reports.source.mark !== null) await release(run, 'source')
+  await release(run, 'source')
   // A target without the mark has none of the points, whatever an earlier run has proved.
   record.save(reports.target.mark === null ? { groups: new Set() } : {})
   await takeStep(target, { kind: 'begin', id: record.facts.id, peer: source.name }, signal)
@@ -68,8 +75,8 @@ async function follow({ signal }: MoveRun, catchUp: CatchUp, wantedMs: number): 
   }
 }
 
-/** Returns when the pause began. After a failure, the source takes changes again. */
-async function retireSource(run: MoveRun, catchUp: CatchUp, pauseMsMax: number): Promise<number> {
+/** Pauses the source, proves the rest, and commits. Returns when the pause began. After a failure, the source takes changes again. */
+async function closeSource(run: MoveRun, catchUp: CatchUp, pauseMsMax: number): Promise<number> {
   const { source, target, record, progress } = run
   const step = { id: record.facts.id, peer: target.name }
   for (let attempt = 1; ; attempt++) {
@@ -80,21 +87,38 @@ async function retireSource(run: MoveRun, catchUp: CatchUp, pauseMsMax: number):
     const startMs = performance.now()
     const timeout = AbortSignal.timeout(pauseMsMax)
     const signal = AbortSignal.any([run.signal, timeout])
+    let proof: Promise<void> = Promise.resolve()
     try {
-      await takeStep(source, { kind: 'pause', ...step }, signal)
-      await retryConflict(() => takeStep(source, { kind: 'retire', ...step }, signal), signal)
-      while ((await catchUp.runRound(signal)) !== 'idle');
+      await takeStep(source, { kind: 'pause', leaseMs: pauseMsMax, ...step }, signal)
+      await retryConflict(() => takeStep(source, { kind: 'freeze', ...step }, signal), signal)
+      proof = proveRest(catchUp, signal)
+      await unlessAborted(proof, signal)
       // The source may refuse to close a rollup, and must then go on.
       await readDocument(source, 'metadata', signal)
+      await takeStep(source, { kind: 'commit', ...step }, signal)
+      run.signal.throwIfAborted()
       record.save({ stage: 'installing' })
       return startMs
     } catch (error) {
       await release(run, 'source')
       progress.warn('the cut-over has stopped, and the source takes changes again')
-      if (!timeout.aborted || run.signal.aborted) throw error
+      const isTooSlow = timeout.aborted
+      // A silent target may still take a step of this proof, which must not arrive after the next one.
+      await Promise.allSettled([proof])
+      if (!isTooSlow || run.signal.aborted) throw error
       if (attempt === ATTEMPT_COUNT_MAX) throw tooSlow(`${attempt} cut-overs have not finished in time`)
     }
   }
+}
+
+async function proveRest(catchUp: CatchUp, signal: AbortSignal): Promise<void> {
+  while ((await catchUp.runRound(signal)) !== 'idle');
+}
+
+/** Does not wait for the work once the signal has aborted. */
+async function unlessAborted(work: Promise<void>, signal: AbortSignal): Promise<void> {
+  await Promise.race([work, signal.aborted || once(signal, 'abort')])
+  signal.throwIfAborted()
 }
 
 function tooSlow(text: string): ClientError {
@@ -106,7 +130,7 @@ function tooSlow(text: string): ClientError {
 /** The target still refuses all clients afterwards. */
 async function install(run: MoveRun): Promise<void> {
   const { source, target, heir, record, signal } = run
-  // The source refuses this unless it is still retired.
+  // The source refuses this unless it is still closed.
   const meta = await readDocument(source, 'metadata', signal)
   const step = { kind: 'install', id: record.facts.id, peer: source.name, meta } as const
   try {

@@ -16,6 +16,8 @@ import { TargetDatabases } from './target-databases.js'
 
 /** All names are those in the target. */
 export interface TargetPlan extends Pick<RestoreRowsOutcome, 'databases' | 'existing' | 'replaced'> {
+  /** Of the server that the backup is from. */
+  readonly instance: string
   readonly grants: readonly PlannedGrant[]
   readonly rollups: readonly RollupName[]
 }
@@ -49,6 +51,7 @@ export async function checkTarget(plan: RestorePlan, options: RestoreRowsOptions
       source: renames.retentionPolicy ?? source,
     }))
   return {
+    instance: plan.manifest.instance,
     databases,
     replaced,
     rollups,

@@ -46,6 +46,8 @@ export interface RestoreRowsOutcome extends RestoreOutcome {
   readonly safetySet: string | null
   /** The GRANT statements that have undone the revocations of a DROP DATABASE. */
   readonly grants: readonly string[]
+  /** The tokens whose scopes that drop had suspended. */
+  readonly resumedTokens: readonly string[]
   /** Statements that clients may need, and that the restore leaves to the user. */
   readonly suggestions: readonly string[]
 }

@@ -44,6 +44,7 @@ const NOTHING_WRITTEN = {
   leftOut: [],
   safetySet: null,
   grants: [],
+  resumedTokens: [],
   suggestions: [],
 }
 
@@ -57,6 +58,7 @@ export async function restoreRows(call: RestoreRowsCall): Promise<RestoreRowsOut
   }
   // Its rollups and bucket names would be overlooked.
   if (options.target instanceof HttpClient) await options.target.refuseOldServer()
+  options.target.beginMaintenance()
   const stage = path.join(options.stageIn, STAGE_PREFIX + digestOf(options))
   const dataDir = path.join(stage, DATA)
   if (options.isDryRun) {

@@ -2,7 +2,8 @@
 
 import type { Engine, MetaState } from '../../engine/index.js'
 
-export async function restoreUsers(engine: Engine, { users }: MetaState): Promise<void> {
+export async function restoreUsers(engine: Engine, { users, keepsLogins }: MetaState): Promise<void> {
+  if (keepsLogins) await engine.applyMeta({ kind: 'keep-logins' })
   for (const { grants, isAdmin, ...login } of users.values()) {
     const { name } = login
     if (engine.catalog.meta.users.has(name)) {

@@ -38,6 +38,7 @@ export class RowRestore {
   readonly #pause: WritePause
   readonly #stage: string
   readonly #leftOut: string[] = []
+  readonly #resumedTokens = new Set<string>()
   #begun!: Begun
 
   constructor(options: RestoreRowsOptions, engine: Engine, stage: string) {
@@ -73,7 +74,7 @@ export class RowRestore {
           'prepare the database',
           databases.map(({ name }) => name),
         ),
-      run: () => this.#prepare(databases, slices, resumed !== null),
+      run: () => this.#prepare(databases, slices, resumed !== null).then(() => this.#resumeScopes(databases, plan)),
     }
     const write: Step = {
       describe: () => this.#copier.describe(slices),
@@ -104,6 +105,7 @@ export class RowRestore {
       leftOut,
       safetySet: copy,
       grants: returnedGrantsOf(this.#begun),
+      resumedTokens: [...this.#resumedTokens],
       suggestions,
     }
   }
@@ -178,6 +180,13 @@ export class RowRestore {
       )
   }
 
+  /** A copy under another name undoes no drop. */
+  async #resumeScopes(databases: readonly Database[], { instance }: TargetPlan): Promise<void> {
+    for (const { name: database, generation = 0 } of this.#options.renames.database === null ? databases : [])
+      for (const token of await this.#target.resumeScopes({ database, instance, generation }))
+        this.#resumedTokens.add(token)
+  }
+
   async #reopen(slices: readonly Slice[]): Promise<void> {
     const { target, now } = this.#options
     const begun = this.#begun
@@ -246,7 +255,11 @@ export class RowRestore {
           tasks.map(({ definition }) => definition.name),
         ),
       run: async () => {
-        for (const { name } of databases) await this.#target.markRestoring(name, false)
+        // Only an admin can create a database, so other logins have no mark to remove.
+        for (const { name } of databases)
+          await this.#target
+            .markRestoring(name, false)
+            .catch((error) => error.kind === 'denied' || Promise.reject(error))
         await this.#nameLeftOut()
         for (const { subject, reason } of await carryTasks(target, tasks.map(toCarriedTask)))
           leaveOut(`${subject}: ${reason}`)

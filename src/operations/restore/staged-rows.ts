@@ -251,6 +251,7 @@ export class StagedRows {
       params: null,
       isReadOnlyContext: true,
       isStoredOnly: true,
+      isMaintenance: true,
       nowNs: now(),
       limits: NO_LIMITS,
       authorizer: null,

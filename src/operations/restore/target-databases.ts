@@ -8,7 +8,14 @@ import { rowsOf, runStatement } from '../../client/run-statement.js'
 import type { Target } from '../../client/target.js'
 import { counted } from '../../client/text/format-counted.js'
 import { quoteName } from '../../engine/client.js'
-import { type Database, type Engine, parseQuery, type TelegrafConfig } from '../../engine/index.js'
+import {
+  type Database,
+  type Engine,
+  parseQuery,
+  type RestoredDatabase,
+  resumeScopes,
+  type TelegrafConfig,
+} from '../../engine/index.js'
 import { type Ask, askOf, checkOwnPoints } from '../backfill/check-history.js'
 import { BackupError } from '../backup/backup-error.js'
 import { printLimits, refusalOf, type WriteLimits } from '../metadata/carry-definitions.js'
@@ -31,15 +38,26 @@ export class TargetDatabases {
     return names.filter((name) => present.has(name))
   }
 
-  /** Tasks that read a marked database wait. Only an admin can create a database, so other logins have no mark to remove. */
+  /** A marked database refuses the queries of others. */
   async markRestoring(database: string, isRestoring: boolean): Promise<void> {
     const target = this.#target
-    if ('engine' in target) await (target.engine as Engine).tasks.markRestoring(database, isRestoring)
+    if ('engine' in target) await (target.engine as Engine).markRestoring(database, isRestoring)
     if (!(target instanceof HttpClient)) return
     const path = `/api/v1/unfinished-restores?${new URLSearchParams({ db: database })}`
-    await target.askApi(isRestoring ? 'POST' : 'DELETE', path).catch((error) => {
-      if (isRestoring || error.kind !== 'denied') ignoreAbsentRoute(error)
+    await target.askApi(isRestoring ? 'POST' : 'DELETE', path).catch(ignoreAbsentRoute)
+  }
+
+  /** Returns the tokens that have got back their scopes on the database. A login that is no admin, and another program, resume none. */
+  async resumeScopes(restored: RestoredDatabase): Promise<string[]> {
+    const target = this.#target
+    if ('engine' in target) return await resumeScopes(target.engine as Engine, restored)
+    if (!(target instanceof HttpClient)) return []
+    const { database: db, instance, generation } = restored
+    const path = `${TOKENS_PATH}?${new URLSearchParams({ db, instance, generation: String(generation) })}`
+    const answer = await target.askApi('PATCH', path).catch((error) => {
+      if (error.kind !== 'denied' && error.status !== 405) ignoreAbsentRoute(error)
     })
+    return (answer as { tokens: string[] } | undefined)?.tokens ?? []
   }
 
   /** `telegraf (2 measurements, 120 rows)` */

@@ -16,6 +16,7 @@ export function samplingTarget(target: Target): Target {
     write: (call) => target.write(call),
     readColumns: (call) => target.readColumns(call),
     writeColumns: (call) => target.writeColumns({ ...call, columns: call.columns.map(sample) }),
+    beginMaintenance: () => target.beginMaintenance(),
     flush: () => target.flush(),
     close: () => target.close(),
   }

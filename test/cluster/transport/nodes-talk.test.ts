@@ -236,7 +236,7 @@ test('a node speaks the protocol of the last release, and tells other nodes how 
   for (const [protocol, text] of [
     ['3', 'node by node: stop all nodes, and start them with the new version'],
     ['10', 'node by node: stop all nodes, and start them with the new version'],
-    ['12', "supports the cluster's protocol up to version 11, the sending one uses 12"],
+    ['13', "supports the cluster's protocol up to version 12, the sending one uses 13"],
     ['none', 'run the same version of hyperbyte on both'],
   ]) {
     const reason = await refusalOf(address, 'leave', { protocol })

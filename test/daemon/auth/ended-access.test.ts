@@ -46,7 +46,7 @@ test('only collectors reach a new database of the same name', async () => {
   const both = await createToken('both', ['read:demo', 'read:db'])
   const writer = await createToken('writer', ['write:demo'])
   await db.ask('DROP DATABASE demo; CREATE DATABASE demo')
-  expect([await reader.ask('demo'), await both.ask('demo'), await both.ask('db')]).toEqual([401, 403, 200])
+  expect([await reader.ask('demo'), await both.ask('demo'), await both.ask('db')]).toEqual([403, 403, 200])
   expect([await writer.write('demo'), await writer.ask('demo', 'DELETE+FROM+m')]).toEqual([204, 403])
 })
 
@@ -63,6 +63,12 @@ test('a drop in an older Raft log keeps the scopes', async () => {
   await createToken('old', ['read:kept'])
   const { meta } = db.engine.catalog
   expect(applyMetaCommand(meta, { kind: 'drop-database', name: 'kept' }).tokens).toBe(meta.tokens)
+})
+
+test('a drop in a log of 0.9.0 removes the token, as it has done on the other nodes', async () => {
+  await createToken('ended', ['read:gone'])
+  const { tokens } = applyMetaCommand(db.engine.catalog.meta, { kind: 'drop-database', name: 'gone', endsScopes: true })
+  expect(tokens).toEqual(db.engine.catalog.meta.tokens!.slice(0, -1))
 })
 
 test.each(['DROP USER solo', 'REVOKE ALL PRIVILEGES FROM solo'])('%s is refused for the last admin', async (text) => {

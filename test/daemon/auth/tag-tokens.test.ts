@@ -287,3 +287,55 @@ test('each node of a cluster keeps the tag of a token', async () => {
   await members.restart(2)
   expect(members.at(2).engine.catalog.meta.tokens).toMatchObject([{ tag: SITE_A }])
 })
+
+async function openDevices() {
+  const own = await openTestEngine()
+  const { server, send } = await openServerFor(own.engine, { isAuthEnabled: true })
+  onTestFinished(() => server.close().then(() => own.remove()))
+  await tokenAdminOf(own.engine).create({ names: ['root'], scopes: ['admin'] })
+  const deviceOf = async (site: string) => {
+    const order = { names: [site], scopes: BOTH, tag: { key: 'site', values: [site] } }
+    const headers = { authorization: `Token ${(await tokenAdminOf(own.engine).create(order)).tokens[0].value}` }
+    const get = async (target: string) => (await send('GET', target, { headers })).text
+    return {
+      get,
+      write: async (body: string) => (await send('POST', '/write?db=db&precision=s', { headers, body })).text,
+      ask: (q: string) => get(`/query?${new URLSearchParams({ db: 'db', q })}`),
+    }
+  }
+  const [a, b] = [await deviceOf('a'), await deviceOf('b')]
+  await b.write('power,site=b w=9 1600000000')
+  await a.write('power,site=a w=1,temp="n/a",mueller_kwh=4 1600000000')
+  return { own, a, b }
+}
+
+test.each(['memory', 'files'])('in %s, a token sees only the fields of its own series', async (place) => {
+  const { own, a, b } = await openDevices()
+  if (place === 'files') await own.engine.flush()
+  const lists = [
+    'SHOW FIELD KEYS',
+    'SELECT * FROM power',
+    'SELECT /./ FROM /./',
+    'SELECT last(*) FROM power',
+    'SELECT * FROM (SELECT * FROM power)',
+  ]
+  for (const q of lists) {
+    expect(await b.ask(q), q).toMatch(/^(?!.*(mueller|temp)).*w"/)
+    expect(await a.ask(q), q).toContain('mueller_kwh')
+  }
+  expect(await b.ask('SHOW FIELD KEY CARDINALITY')).toContain('[[1]]')
+  expect(await b.get('/api/v1/columns?db=db&measurement=power')).toMatch(/^(?!.*(mueller|temp)).*"w"/)
+})
+
+test('a field holds its type and its name only while it has a value', async () => {
+  const { own, b } = await openDevices()
+  expect(await b.write('power,site=b w=10,temp=21.5 1630000000')).toMatch(
+    /already exists as type string; send that type/,
+  )
+  expect(await b.write('power,site=b,mueller_kwh=x w=10 1630000000')).toContain('invalid tag name')
+  await own.ask("DROP SERIES WHERE site = 'a'")
+  expect(await b.write('power,site=b w=11,temp=21.5 1630000000')).toBe('')
+  expect(await b.write('power,site=b,mueller_kwh=x w=10 1630000000')).toBe('')
+  expect(await b.ask('SHOW FIELD KEYS')).toContain('[["temp","float"],["w","float"]]')
+  expect(await b.write('power,site=b temp="n/a" 1660000000')).toContain('already exists as type float')
+})

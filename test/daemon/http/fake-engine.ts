@@ -23,6 +23,7 @@ import type {
 } from '../../../src/engine/index.js'
 import { EMPTY_META_STATE, type Inspection, MemoryBudget, SelfReports } from '../../../src/engine/index.js'
 import type { SeriesIndex } from '../../../src/engine/metadata/tag-index/series-index.js'
+import { StateGate } from '../../../src/engine/state/state-gate.js'
 import { EMPTY_STATS } from '../../engine/empty-stats.js'
 
 const STATS: EngineStats = { ...EMPTY_STATS, writtenRowCount: 1 }
@@ -72,6 +73,7 @@ export class FakeEngine implements Engine {
       measurementsOf: () => [],
       rollupsOf: () => [],
       fieldTypes: () => new Map(),
+      listFields: async (list) => await list(),
       seriesIndex: () =>
         ({
           count: 3,
@@ -108,7 +110,8 @@ export class FakeEngine implements Engine {
     return { writtenCount: 0, message: null }
   }
   readonly replica = {} as Replica
-  readonly pauses = { take: async () => {}, list: () => [], check: () => {}, serverPause: null }
+  readonly pauses = { take: async () => {}, list: () => [] }
+  readonly gate = new StateGate({ meta: EMPTY_META_STATE, pauses: this.pauses, options: {} })
   readonly backups = { add: async () => {}, list: () => [] }
   readonly retention = { held: () => [], acceptClock: async () => [] }
   currentDamages: readonly Damage[] = []

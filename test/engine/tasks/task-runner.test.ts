@@ -155,9 +155,9 @@ test.each([
 
 test('a task waits while a restore replaces its database, and then catches up', async () => {
   const { db, countsAt } = await openTask()
-  await db.engine.tasks.markRestoring('db', true)
+  await db.engine.markRestoring('db', true)
   expect([await countsAt(1n), await countsAt(2n)]).toEqual([[], []])
-  await db.engine.tasks.markRestoring('db', false)
+  await db.engine.markRestoring('db', false)
   expect(await countsAt(3n)).toEqual([2, 2, 2])
 })
 

@@ -14,6 +14,7 @@ import { openServerFor } from '../../daemon/http/open-test-server.js'
 import { TEST_NOW_NS } from '../../engine/open-test-engine.js'
 import { HOURLY, KEEP_A_WEEK, pointsOfDays, RollupUnderTest } from '../../engine/rollups/open-rollup.js'
 import { day } from '../../engine/views/open-view.js'
+import { refuseRollups } from './refuse-rollups.js'
 
 const VIEW = 'CREATE MATERIALIZED VIEW sums ON db INTO years AS SELECT sum(v) FROM autogen.cpu GROUP BY time(1d)'
 const YEARS = 'CREATE RETENTION POLICY years ON db DURATION 100w REPLICATION 1'
@@ -79,7 +80,7 @@ test('a kept row is not computed again from the remaining points, also under ano
 
 test('a rollup that the target refuses is named, and raw points do not expire there', async () => {
   const { target, run, verify, rawDays } = await open()
-  vi.spyOn(target.db.engine.catalog, 'rollupRefusal', 'get').mockReturnValue('rollups need storage = parquet')
+  refuseRollups(target.db)
   expect(await run()).toMatchObject({
     exit: 3,
     stderr: expect.stringContaining('left out rollup autogen_1h of db: rollups need'),

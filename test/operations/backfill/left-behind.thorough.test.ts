@@ -11,6 +11,7 @@ import { version2Client } from '../../daemon/http/v2/version-2-client.js'
 import { TEST_NOW_NS } from '../../engine/open-test-engine.js'
 import { HOURLY, RollupUnderTest } from '../../engine/rollups/open-rollup.js'
 import { day } from '../../engine/views/open-view.js'
+import { refuseRollups } from './refuse-rollups.js'
 
 const ADMIN = "CREATE USER ops WITH PASSWORD 'secret' WITH ALL PRIVILEGES"
 const ID = '00000000000000aa'
@@ -71,7 +72,7 @@ test('run and verify name the settings that differ, until the target has them', 
 
 test('the results of a refused rollup stay current, readable by tokens, and go on by the printed query', async () => {
   const { source, target, reader, authorize, run, verify, optIn } = await open(`${ADMIN}; ${HOURLY}`)
-  vi.spyOn(target.side.db.engine.catalog, 'rollupRefusal', 'get').mockReturnValue('rollups need storage = parquet')
+  refuseRollups(target.side.db)
   await optIn()
   await run()
   await source.side.db.write(`cpu,host=a v=1000 ${day(5) + 1n}`)

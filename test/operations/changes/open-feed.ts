@@ -73,6 +73,7 @@ export async function valuesOf(engine: Engine): Promise<unknown[]> {
     for await (const event of engine.query({
       ...queryRequestOf(`SELECT * FROM "${policy}"./.*/ GROUP BY *`, 'db'),
       isStoredOnly: true,
+      isMaintenance: true,
     })) {
       if (event.kind !== 'frame') {
         if (event.error !== null) throw new Error(event.error)

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { HttpClient } from '../../../src/client/http-client.js'
+import { tokenAdminOf } from '../../../src/daemon/auth/token-admin.js'
 import { checkMove } from '../../../src/operations/move/check-move.js'
 import { MoveRecord } from '../../../src/operations/move/move-record.js'
 import { readDocument } from '../../../src/operations/move/move-server.js'
@@ -26,7 +27,8 @@ async function serve({ engine }: TestEngine): Promise<HttpClient> {
 }
 
 async function openMove() {
-  const { now: from } = await openSource()
+  const clock = { skippedMs: 0 }
+  const { now: from } = await openSource({ monotonicMs: () => performance.now() + clock.skippedMs })
   const to = await openTestEngine({ randomBytes, hasHousekeeping: false })
   onTestFinished(() => to.remove())
   await to.ask('DROP DATABASE db')
@@ -37,7 +39,7 @@ async function openMove() {
     source: await readDocument(source, 'report', signal),
     target: await readDocument(target, 'report', signal),
   })
-  const move = async (pauseMsMax: number | null) => {
+  const move = async (pauseMsMax: number | null, { signal } = new AbortController()) => {
     const reports = await readReports()
     const instances = { source: reports.source.instance, target: reports.target.instance }
     const record = MoveRecord.read(directory) ?? MoveRecord.begin(directory, { instances, node: null })
@@ -46,7 +48,17 @@ async function openMove() {
     return record
   }
   const expectEqual = async () => expect(await valuesOf(to.engine)).toEqual(await valuesOf(from.engine))
-  return { from, to, target, move, warnings, readReports, expectEqual }
+  /** Runs `act` when the target gets its first step during the source's pause. */
+  const duringPause = (act: () => Promise<unknown>) => {
+    const take = to.engine.moves.take.bind(to.engine.moves)
+    const spy = vi.spyOn(to.engine.moves, 'take').mockImplementation(async (step) => {
+      if (from.engine.gate.admits('write')) return await take(step)
+      spy.mockRestore()
+      await act()
+      await take(step)
+    })
+  }
+  return { clock, duringPause, from, to, target, move, warnings, readReports, expectEqual }
 }
 
 test('a later run copies only the times that have changed', async () => {
@@ -98,6 +110,7 @@ test('each server refuses clients until its turn, and the runs of continuous que
   await expect(from.write('cpu v=2 1')).rejects.toThrow('has moved to')
   for (const text of ['DELETE FROM cpu', 'DROP MEASUREMENT cpu', 'DROP DATABASE db', 'SELECT v INTO x FROM cpu'])
     await expect(from.ask(text)).rejects.toThrow('has moved to')
+  await expect(from.ask('SELECT last(v) FROM cpu')).rejects.toThrow('has moved to')
   await expect(from.ask('REPAIR cpu SET v = 2')).rejects.toThrow('has moved to')
   expect(to.engine.continuousQueries.list()).toEqual(from.engine.continuousQueries.list())
   for (const days of [1n, 2n]) await to.engine.continuousQueries.runDue(TEST_NOW_NS + days * DAY_NS, signal)
@@ -117,11 +130,8 @@ test('a continuous query computes all buckets of a view that end after the move'
 })
 
 test('a failure in the pause lets the source go on', async () => {
-  const { from, to, move } = await openMove()
-  const take = to.engine.moves.take.bind(to.engine.moves)
-  vi.spyOn(to.engine.moves, 'take').mockImplementation((step) =>
-    from.engine.catalog.meta.move ? Promise.reject(new Error('broken')) : take(step),
-  )
+  const { from, to, move, duringPause } = await openMove()
+  duringPause(() => Promise.reject(new Error('broken')))
   await expect(move(60_000)).rejects.toThrow()
   await from.write('cpu v=1 1')
   await expect(to.write('cpu v=1 1')).rejects.toThrow('is moving here')
@@ -131,9 +141,72 @@ test('a move must not change whether clients need a login', async () => {
   const { source, target } = await (await openMove()).readReports()
   const check = (from: object, to: object) => () =>
     checkMove({ source: { ...source, ...from }, target: { ...target, ...to } }, null)
-  expect(check({ logins: 'always' }, { logins: 'on-version-2' })).toThrow('the source needs logins')
-  expect(check({ logins: 'never' }, { logins: 'always' })).toThrow('the target needs logins')
-  expect(check({ logins: 'always', isVersion2: true }, { logins: 'on-version-2' })).not.toThrow()
+  expect(check({ authSetting: true }, { authSetting: null })).toThrow('the source needs logins')
+  expect(check({ authSetting: false }, { authSetting: true })).toThrow('the target needs logins')
+  expect(check({ authSetting: false, needsLogins: true }, { authSetting: null })).toThrow('the target needs logins')
+  expect(check({ authSetting: true, needsLogins: true }, { authSetting: null })).not.toThrow()
+  const withTokens = { authSetting: false, counts: { ...source.counts, token: 1 } }
+  expect(check(withTokens, { authSetting: null })).toThrow('tokens that it does not check')
+})
+
+test('the source ends its pause by itself, and a lapsed lease refuses the commit', async () => {
+  const { clock, from, to, move, duringPause, expectEqual } = await openMove()
+  duringPause(async () => {
+    await expect(from.write('cpu v=1 1')).rejects.toThrow('is moving to')
+    clock.skippedMs += 60_000
+    await from.write('cpu v=2 2')
+  })
+  await expect(move(60_000)).rejects.toThrow()
+  await from.write('cpu v=3 3')
+  await expect(to.write('cpu v=4 4')).rejects.toThrow('is moving here')
+  await move(60_000)
+  await expectEqual()
+})
+
+test('a lease that lapses while the mark is stored undoes the commit', async () => {
+  const { clock, from } = await openMove()
+  const { moves, pauses } = from.engine
+  const step = { id: 'move', peer: 'new' }
+  await moves.take({ kind: 'pause', leaseMs: 1000, ...step })
+  const take = pauses.take.bind(pauses)
+  vi.spyOn(pauses, 'take').mockImplementation((each) => {
+    if (each.kind === 'settle') clock.skippedMs += 60_000
+    return take(each)
+  })
+  await expect(moves.take({ kind: 'commit', ...step })).rejects.toThrow('has ended early')
+  await from.write('cpu v=1 1')
+})
+
+test('Ctrl-C releases the source, and does not wait for a silent target', async () => {
+  const { from, move, duringPause } = await openMove()
+  const [controller, silence] = [new AbortController(), Promise.withResolvers()]
+  duringPause(() => {
+    controller.abort(new Error('interrupted'))
+    return silence.promise
+  })
+  await expect(move(600_000, controller)).rejects.toThrow('interrupted')
+  await from.write('cpu v=1 1')
+  silence.resolve(null)
+})
+
+test('a revocation fails during the cut-over, and the moved source accepts it', async () => {
+  const { from, to, move, duringPause } = await openMove()
+  const tokens = tokenAdminOf(from.engine)
+  await tokens.create({ names: ['leaver'], scopes: ['read:db'] })
+  const take = to.engine.moves.take.bind(to.engine.moves)
+  const refusals: string[] = []
+  const revoke = () => tokens.revoke('leaver').catch((error) => refusals.push(error.message))
+  duringPause(async () => {
+    await revoke()
+    vi.spyOn(to.engine.moves, 'take').mockImplementation(async (step) => {
+      if (step.kind !== 'lay-out') await revoke()
+      await take(step)
+    })
+  })
+  await move(60_000)
+  expect(refusals.join('\n')).toMatch(/is moving to.*\n.*is handing over.*\n.*is handing over/)
+  expect(await tokens.revoke('leaver')).toMatchObject({ moved_to: expect.stringContaining('http') })
+  expect((await tokens.list()).tokens).toEqual([])
 })
 
 test.each(['a\rb v=1 1', 'cpu a\0b=1,v=2 1'])('%j, which no query can name, stops the move', async (line) => {

@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { HttpClient } from '../../../src/client/http-client.js'
-import { TEST_NOW_NS, type TestEngine } from '../../engine/open-test-engine.js'
+import { askEngine, queryRequestOf, TEST_NOW_NS, type TestEngine } from '../../engine/open-test-engine.js'
 import { HOURLY, KEEP_A_WEEK, pointsOfDays, RollupUnderTest } from '../../engine/rollups/open-rollup.js'
 import { openTestRepository, testPace } from '../backup/open-test-repository.js'
 import { restoreIntoServer } from './restore-into-server.js'
@@ -59,7 +59,8 @@ test('after a cut at any statement, no raw policy expires without its rollup, an
     cutCount++
     const policy = policyOf(db)
     if (policy?.durationNs) expect(db.engine.views.list()).toMatchObject([{ name: 'autogen_1h' }])
-    const isReplaced = policy !== undefined && (await db.ask('SELECT v FROM autogen.old')).length === 0
+    const old = { ...queryRequestOf('SELECT v FROM autogen.old', 'db'), isMaintenance: true }
+    const isReplaced = policy !== undefined && (await askEngine(db.engine, old)).length === 0
     if (isReplaced) await db.write(`new v=1 ${TEST_NOW_NS - BigInt(++newCount)}`, 'db', 'autogen')
   }
   expect(cutCount).toBeGreaterThan(15)

@@ -4,6 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { openTestEngine } from '../../engine/open-test-engine.js'
+import { runHere } from '../../support/run-here.js'
 import { openTestRepository } from '../backup/open-test-repository.js'
 import { countsOf, openIncident } from './open-incident.js'
 import { restoreIntoServer } from './restore-into-server.js'
@@ -77,12 +78,14 @@ test('--resume does not continue a restore into a directory that had other flags
 })
 
 test('a backup of a half-restored database is restored only by its name', async () => {
-  const { put, save, send, run, json, countsIn } = await openIncident()
+  const { folder, put, send, run, json, countsIn } = await openIncident()
   await put('temp', 1, 10)
   await send('POST', '/api/v1/unfinished-restores?db=db')
-  const { id } = await save()
+  const { id } = JSON.parse((await run('backup --host URL --json')).stdout)
   expect(await run('restore --into a')).toMatchObject({ exit: 2, stderr: expect.stringContaining('was unfinished') })
   await json(`restore --into a --set ${id}`)
+  await expect(countsIn('a')).rejects.toThrow('is being restored')
+  expect((await runHere(['db', 'end-restore', 'db', '--data-dir', 'a', '--yes'], { cwd: folder })).exit).toBe(0)
   expect(await countsIn('a')).toEqual({ temp: 10 })
 })
 

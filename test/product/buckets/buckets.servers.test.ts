@@ -56,7 +56,7 @@ test('on one node, each name leads to the points of the model, and no token reac
   const { folder, run } = await openFolder()
   const start = async (name: string) => {
     const db = await openAt(path.join(folder, name), { nowNs: createSystemClock(), randomBytes })
-    const { server } = await openServerFor(db.engine, { isAuthByVersion: true })
+    const { server } = await openServerFor(db.engine, { isAuthDefault: true })
     return { name, url: server.url, stop: () => server.close().then(() => db.engine.close()) }
   }
   let node = await start('0')

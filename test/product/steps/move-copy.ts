@@ -13,6 +13,7 @@ import { DATABASES } from '../history.js'
 import type { Run } from '../run.js'
 import { inProcess } from '../sites/in-process.js'
 import type { Site } from '../sites/site.js'
+import { checkRefused } from './pass-gates.js'
 import { checkAll, checkTotals, settleViews, storedPoints } from './read-rows.js'
 
 const CONNECTION = { timeoutMs: 0, authorityPem: null, isCertificateChecked: true, unixSocket: null }
@@ -50,11 +51,14 @@ export class MoveCopy {
           site.urls[0],
           name,
           storedPoints({ tables: [...tables, ...rollupRows] }).map((check) => ({ ...check, isStoredOnly: true })),
+          !isCutOver,
         )
       }
-      if (!isCutOver) return true
+      if (!isCutOver) return await checkRefused(run, site.urls[0], 'is moving here').then(() => true)
+      await checkRefused(run, run.site.urls[0], 'has moved to')
       await checkTotals(site.urls[0], run.model.db)
       await abortMove({ source, target, heir: target, record, isForced: true, signal })
+      await checkRefused(run, site.urls[0], 'has moved to')
       await this.giveUp()
       return true
     } finally {

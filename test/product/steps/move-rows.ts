@@ -9,6 +9,7 @@ import { isInside } from '../model/times.js'
 import type { Model, Run } from '../run.js'
 import type { Fill } from '../sites/site.js'
 import { createView } from './change-rows.js'
+import { replaceWithStop, restoreWithoutSettings } from './pass-gates.js'
 import { checkAll, checkTotals, settleViews, storedPoints } from './read-rows.js'
 
 export async function tier(run: Run): Promise<boolean> {
@@ -34,6 +35,7 @@ export async function restore(run: Run, step: Restore): Promise<boolean> {
   switch (step.kind) {
     case 'restore-into':
     case 'restore-into-tier': {
+      if (step.kind === 'restore-into' && run.has('tier')) await restoreWithoutSettings(run, set)
       const flags = step.kind === 'restore-into' ? [] : ['--tier', place.tierUrl]
       await run.moveTo(place, {
         fill: (dataDir, environment) =>
@@ -69,7 +71,7 @@ export async function restore(run: Run, step: Restore): Promise<boolean> {
       return true
     }
     case 'restore-replace':
-      await command('--host', run.url, '--temp-dir', place.folder, '--database', 'db', '--if-exists', 'replace')
+      await replaceWithStop(run, ['--temp-dir', place.folder, '--database', 'db', '--if-exists', 'replace'])
       run.model.db = set.db.rewritten()
       break
     default: {

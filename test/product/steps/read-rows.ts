@@ -157,12 +157,17 @@ export function storedPoints(
   })
 }
 
-export async function checkAll(url: string, database: string, checks: readonly Check[]): Promise<void> {
+export async function checkAll(
+  url: string,
+  database: string,
+  checks: readonly Check[],
+  isMaintenance = false,
+): Promise<void> {
   const answers = await ask(
     url,
     database,
     checks.map(({ text }) => text),
-    { isStoredOnly: checks.every(({ isStoredOnly }) => isStoredOnly) },
+    { isStoredOnly: checks.every(({ isStoredOnly }) => isStoredOnly), isMaintenance },
   )
   for (const [i, check] of checks.entries()) compare(check, answers[i])
 }

@@ -24,17 +24,18 @@ export function generateRead(random: Random): Request {
   return kind === 18 ? remoteRead(random) : list(random)
 }
 
-/** Whether the response shows which fields a measurement has in one policy. */
-export function showsFields({ target, body }: Request): boolean {
-  const text = String(body).startsWith('q=') ? decodeURIComponent(String(body)) : ''
-  return (
-    /^\/api\/v1\/(measurements|columns)/.test(target) || /FIELD KEY|MEASUREMENTS ON/.test(text) || hasWideWildcard(text)
-  )
+/** Whether the response shows which fields a measurement has. */
+export function listsFields(request: Request): boolean {
+  return request.target.startsWith('/api/v1/columns') || /FIELD KEY|(?<!\.)\*|SELECT \/\.\//.test(statementOf(request))
 }
 
-/** A wildcard over several measurements has the columns of each one that has fields in the range. */
-function hasWideWildcard(text: string): boolean {
-  return /FROM (\/|power,)/.test(text) && /(?<!\.)\*|(SELECT |BY |,)\/\.\//.test(text)
+/** Whether the response shows which policies have a measurement. */
+export function listsByPolicy(request: Request): boolean {
+  return /^\/api\/v1\/(measurements|columns)/.test(request.target) || /MEASUREMENTS ON/.test(statementOf(request))
+}
+
+function statementOf({ body }: Request): string {
+  return String(body).startsWith('q=') ? decodeURIComponent(String(body)) : ''
 }
 
 export function influxql(text: string, more = ''): Request {
@@ -101,13 +102,7 @@ const CALLS =
   `count(v) sum(v) mean(v) min(n) max(v) first(v) last(v) last(s) spread(n) median(v) count(*) last(*) sum(value)
   count(distinct(n)) mode(n) percentile(v,90) top(v,3) top(v,site,2) max(v),unit sum(v),max(n) distinct(s)`.split(/\s+/)
 
-/** All sites share the fields of a shard group, and the twins seldom have the same groups. */
 function select(random: Random): string {
-  const text = anySelect(random)
-  return hasWideWildcard(text) && text.includes('time >=') ? select(random) : text
-}
-
-function anySelect(random: Random): string {
   const groups = random.pick([[], [], ['site'], ['*'], ['zone'], ['/./'], [`${MARK}key`]])
   const groupBy = (...all: string[]) => (all.length === 0 ? '' : ` GROUP BY ${all}`)
   const filter = random.chance(0.2) ? [random.pick(FILTERS)] : []

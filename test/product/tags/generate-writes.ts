@@ -30,12 +30,12 @@ export function foreignPoint(random: Random, measurement: string, daysAgo: numbe
   return { measurement, tags: foreignTags(random), value: 1e6 + random.below(100), timeNs, isOwn: false }
 }
 
-/** A measurement has the same fields in all its points. */
+/** Foreign points have one more field. */
 export function printLines(points: readonly Point[]): string {
   const lines = points.map(({ measurement, tags, value, timeNs, isOwn }) => {
     if (measurement === 'prom') return `prom,__name__=prom,${tags} value=${value} ${timeNs}`
-    const own = measurement === MARK ? `,${MARK}field=1` : ''
-    return `${measurement},${tags} v=${value},n=${isOwn ? value % 7 : value}i,s="${isOwn ? 's' : MARK}${value % 3}"${own} ${timeNs}`
+    const more = isOwn ? '' : `,${MARK}field=1`
+    return `${measurement},${tags} v=${value},n=${isOwn ? value % 7 : value}i,s="${isOwn ? 's' : MARK}${value % 3}"${more} ${timeNs}`
   })
   return lines.join('\n')
 }

@@ -40,6 +40,7 @@ test('the histories have taken each plan, and most of their responses had someth
 const CLUSTER: World = {
   open: async (options) => {
     const members = await TestMembers.open(2, () => options)
+    await members.raiseLevel()
     return { all: members.nodes, replicate: () => members.bring(2, 1, 2 ** 26), remove: async () => {} }
   },
 }

@@ -8,10 +8,10 @@ import type { Answer } from '../../daemon/http/open-test-server.js'
 import { day } from '../../engine/views/open-view.js'
 import { Random } from '../../support/random.js'
 import { checkEndOfRights, checkRefusedRequests, checkSpoilers, FRESH_ROW } from './check-refusals.js'
-import { flux, generateRead, influxql, type Request, showsFields } from './generate-requests.js'
+import { flux, generateRead, influxql, listsByPolicy, listsFields, type Request } from './generate-requests.js'
 import { foreignPoint, ownPoint, type Point, printLines, WRITE_WAYS } from './generate-writes.js'
 import { EXPIRED, IS_FOREIGN, MARK, SERIES_COUNTS } from './tag-names.js'
-import type { Twin } from './twin.js'
+import type { Client, Twin } from './twin.js'
 
 export interface Twins {
   whole: Twin
@@ -54,6 +54,9 @@ const RACES: readonly (readonly [Request, string])[] = [
 ]
 
 const READ_FOREIGN = influxql(`SELECT * FROM /.*/ WHERE ${IS_FOREIGN} GROUP BY *`, '&rollups=off')
+
+/** An ordinary token also sees the fields whose values are all deleted. So a token with the tag judges the lists of fields. */
+const judgeOf = (request: Request): Client => (listsFields(request) ? 'tagged' : 'site')
 
 export class TagHistory {
   readonly #twins: Twins
@@ -144,17 +147,17 @@ export class TagHistory {
   }
 
   async #read(): Promise<void> {
-    const haveSameFields = this.#haveSameFields()
+    const haveSamePolicies = this.#haveSamePolicies()
     for (let count = 0; count < READS_PER_ROUND;) {
       const request = generateRead(this.#random)
-      if (!haveSameFields && showsFields(request)) continue
+      if (!haveSamePolicies && listsByPolicy(request)) continue
       await this.#askBesideAdmin(request)
       count++
     }
   }
 
-  /** All sites share the fields of a measurement. So the twins differ while it has only foreign points in some policy, such as a rollup's. */
-  #haveSameFields(): boolean {
+  /** All sites share the policies of a measurement. So the twins differ while it has only foreign points in one, such as a rollup's. */
+  #haveSamePolicies(): boolean {
     const [whole, own] = [this.#twins.whole, this.#twins.own].map(({ first }) => first.engine.catalog)
     const shared = own.seriesIndex('db').measurements()
     return whole
@@ -169,7 +172,7 @@ export class TagHistory {
   /** An admin sends the same request before and after, so that each client meets the plans and buckets that the other has left. */
   async #askBesideAdmin(request: Request): Promise<void> {
     const { whole, own } = this.#twins
-    const wanted = await own.read('site', request)
+    const wanted = await own.read(judgeOf(request), request)
     const isCached = /GROUP%20BY%20time/.test(String(request.body))
     const ofAdmin = isCached || this.#random.chance(0.3) ? await whole.read('admin', request) : null
     if (isCached) await whole.read('admin', request)
@@ -233,20 +236,24 @@ export class TagHistory {
       if (random.chance(0.7)) await this.#each((twin) => twin.flush())
     }
     const [request, condition] = random.chance(0.8) ? RACES[this.#seed % RACES.length] : random.pick(RACES)
-    const readBesideDrop = (twin: Twin) =>
-      twin.readBeside(async () => {
-        await twin.first.ask(`DROP SERIES FROM raced WHERE ${condition}`)
-        // A merged file has no tombstones, which would keep storage from its shortcuts.
-        await twin.flush()
-        await twin.merge()
-      }, request)
-    const wanted = await readBesideDrop(this.#twins.own)
-    this.#compare(request, await readBesideDrop(this.#twins.whole), wanted)
+    const readBesideDrop = (twin: Twin, client: Client) =>
+      twin.readBeside(
+        async () => {
+          await twin.first.ask(`DROP SERIES FROM raced WHERE ${condition}`)
+          // A merged file has no tombstones, which would keep storage from its shortcuts.
+          await twin.flush()
+          await twin.merge()
+        },
+        request,
+        client,
+      )
+    const wanted = await readBesideDrop(this.#twins.own, judgeOf(request))
+    this.#compare(request, await readBesideDrop(this.#twins.whole, 'site'), wanted)
   }
 
   async #ask(request: Request): Promise<void> {
     const { whole, own } = this.#twins
-    this.#compare(request, await whole.read('site', request), await own.read('site', request))
+    this.#compare(request, await whole.read('site', request), await own.read(judgeOf(request), request))
   }
 
   #compare(request: Request, answer: Answer, wanted: Answer): void {

@@ -8,6 +8,7 @@ import { type Answer, openServerFor, type TestServer } from '../../daemon/http/o
 import type { TestEngine } from '../../engine/open-test-engine.js'
 import { runTurns } from '../../engine/views/run-turns.js'
 import type { Request } from './generate-requests.js'
+import { TAG } from './tag-names.js'
 
 export interface Nodes {
   readonly all: readonly TestEngine[]
@@ -23,9 +24,15 @@ export interface World {
   move?(nodes: Nodes, options: Partial<EngineOptions>): Promise<Nodes>
 }
 
-const SCOPES = { admin: ['admin'], site: ['read:db', 'append:db'], reader: ['read:db'], device: ['append:db'] }
+const SCOPES = {
+  admin: ['admin'],
+  site: ['read:db', 'append:db'],
+  reader: ['read:db'],
+  device: ['append:db'],
+  tagged: ['read:db'],
+}
 
-/** All but the admin have the twin's tag. */
+/** The admin has no tag, `tagged` has one on both servers, and the others have the twin's. */
 export type Client = keyof typeof SCOPES
 
 const tokenOf = (client: Client) => client.padEnd(32, '0')
@@ -69,7 +76,7 @@ export class Twin {
     const { tokens } = await tokenAdminOf(this.first.engine).list()
     for (const client of Object.keys(SCOPES) as Client[])
       if (!tokens.some(({ name }) => name === client))
-        await this.#addToken(client, client === 'admin' ? undefined : this.#tag)
+        await this.#addToken(client, client === 'tagged' ? TAG : client === 'admin' ? undefined : this.#tag)
   }
 
   /** The site's value stays the same. */
@@ -80,9 +87,10 @@ export class Twin {
 
   /** Gives the nodes an empty database. New series then take the ordinals of the earlier ones. */
   async empty(): Promise<void> {
+    const admin = tokenAdminOf(this.first.engine)
+    for (const { name } of (await admin.list()).tokens) await admin.revoke(name)
     await this.first.ask('DROP DATABASE db; CREATE DATABASE db')
     await this.addTokens()
-    await this.replaceTag(this.#tag)
     for (const { engine } of this.nodes.all) await engine.freeSeries()
   }
 
@@ -114,9 +122,9 @@ export class Twin {
   }
 
   /** Makes the change between the planning and the first read of storage, or else at the end. */
-  async readBeside(change: () => Promise<unknown>, request: Request): Promise<Answer> {
+  async readBeside(change: () => Promise<unknown>, request: Request, client: Client = 'site'): Promise<Answer> {
     this.#beforeRead = change
-    const answer = await this.read('site', request)
+    const answer = await this.read(client, request)
     await this.#beforeRead?.()
     this.#beforeRead = null
     return answer

@@ -29,7 +29,9 @@ export async function replaceServer(sources: readonly Source[], job: RestoreJob,
   refusePart(sources)
   // This also shows that the caller is an admin, before anything is dropped.
   const tokens = await tokensOf(client)
-  const hasSpare = (await tokens.list()).tokens.some(({ name }) => name === spare.name)
+  const listed = await tokens.list()
+  if (listed.creation_refusal) throw failure(listed.creation_refusal)
+  const hasSpare = listed.tokens.some(({ name }) => name === spare.name)
   let isWhole = true
   const lose = (text: string): void => {
     isWhole = false
@@ -58,8 +60,7 @@ export async function replaceServer(sources: readonly Source[], job: RestoreJob,
     await pause.end()
     isWhole = await restoreBuckets(sources, job)
     pace.signal.throwIfAborted()
-    const description = 'lets an unfinished influx restore --full go on'
-    if (!hasSpare) await tokens.create({ names: [spare.name], scopes: ['admin'], value: spare.value, description })
+    if (!hasSpare) await spare.create(tokens)
     talk.note("replacing the users and tokens; from now on, only the backup's work")
     await replaceLogins(spare, newest.meta, lose)
     await createContent(spare.client, newest, lose)

@@ -5,12 +5,18 @@
 
 import { createHash, randomBytes, scryptSync } from 'node:crypto'
 import { ClientError } from '../../../client/client-error.js'
+import type { TokenAdmin } from '../../../client/documents/token-documents.js'
 import { type ClientOptions, HttpClient } from '../../../client/http-client.js'
+import { tokensOf } from '../../with-tokens.js'
+
+/** The restore revokes the maker with all other tokens that the backup lacks. */
+const MAKER_LIFE_S = 600
 
 export interface SpareToken {
   readonly name: string
-  readonly value: string
   readonly client: HttpClient
+  /** Stores the token with the caller's rights. */
+  create(tokens: TokenAdmin): Promise<void>
 }
 
 /** The server may not have the token yet. The caller closes the client. */
@@ -21,7 +27,17 @@ export async function openSpareToken(options: ClientOptions): Promise<SpareToken
   // The server stores a fast hash of the value, so a password needs a slow one first.
   const value = scryptSync(secret ?? randomBytes(32), 'influx restore --full', 32).toString('hex')
   const name = `restore-${createHash('sha256').update(value).digest('hex').slice(0, 8)}`
-  return { name, value, client: await HttpClient.open({ ...options, credentials: { kind: 'token', token: value } }) }
+  const clientOf = (token: string) => HttpClient.open({ ...options, credentials: { kind: 'token', token } })
+  const order = { scopes: ['admin'], description: 'lets an unfinished influx restore --full go on' }
+  // A token that a token of 2.x makes ends with that one's user, whom the restore may drop. So a short-lived one makes the spare.
+  const create = async (tokens: TokenAdmin): Promise<void> => {
+    const names = [`${name}-${randomBytes(4).toString('hex')}`]
+    const maker = await clientOf(
+      (await tokens.create({ ...order, names, expires_in_s: MAKER_LIFE_S })).tokens[0].value!,
+    )
+    await (await tokensOf(maker)).create({ ...order, names: [name], value }).finally(() => maker.close())
+  }
+  return { name, client: await clientOf(value), create }
 }
 
 /** Resolves with the first of the clients that the server accepts. Otherwise it throws the caller's own error. */

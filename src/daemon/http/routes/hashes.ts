@@ -10,6 +10,7 @@ export async function serveHashes({ engine, settings }: ServerContext, exchange:
   // A node that is behind would hand out an old password or a revoked token.
   const doubt = await settings.cluster?.learnNames()
   if (doubt) return exchange.error(503, doubt)
+  engine.gate.check('backup')
   const { users } = engine.catalog.meta
   const hashes: Hashes = {
     // InfluxQL cannot make a user inactive, so the copy of one gets a hash that no password matches.

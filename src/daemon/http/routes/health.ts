@@ -2,11 +2,12 @@
  * `/health`, in InfluxDB's form: "fail" while writes are refused, and while stored rows are lost or unreadable. Only
  * the first case has status 503, for clients that look at the status, such as load balancers: a server that misses a
  * file still takes writes and answers for everything else. `/health/ready` and `/ready`, for load balancers: 503 while a listener is not
- * bound, writes are refused, or a node of a cluster is far behind the others. All three fail while a section has an outage.
+ * bound, writes are refused, or a node of a cluster is far behind the others. All three fail while a section has an outage,
+ * or the server's state refuses what they ask for. The state of one database fails none of them, for the sake of the others.
  */
 
 import { SECTIONS } from '../../../client/sections/sections.js'
-import type { Engine } from '../../../engine/index.js'
+import { describeRefusal, type Engine } from '../../../engine/index.js'
 import { countDamages } from '../../debug/make-damage.js'
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
@@ -23,6 +24,8 @@ export function serveHealth({ engine, settings }: ServerContext, exchange: Excha
   const fail = (name: string, message: string) => checks.push({ name, status: 'fail', message })
   const refusal = settings.cluster?.refusalOf('writes') ?? null
   if (refusal !== null) fail('cluster', refusal)
+  const ofState = refusal === null ? refusalOfState(engine, 'writes') : null
+  if (ofState !== null) fail('state', ofState)
   if (engine.observe.stats().isReadOnly) {
     fail('writes', `ready for queries; writes are refused until the disk recovers: ${engine.observe.writeRefusal()}`)
   }
@@ -40,6 +43,12 @@ export function serveHealth({ engine, settings }: ServerContext, exchange: Excha
   exchange.json(status, JSON.stringify(body))
 }
 
+/** Anybody may read it, so it does not name the other server of a move. */
+function refusalOfState({ gate }: Engine, use: 'writes' | 'queries'): string | null {
+  const state = gate.refuser(use === 'writes' ? 'write' : 'query')
+  return state === undefined ? null : describeRefusal({ ...state, subject: 'another server' })
+}
+
 function outagesOf(engine: Engine): Check[] {
   return SECTIONS.flatMap(({ key, measure, outage }) => {
     const state = outage && measure(engine)
@@ -54,7 +63,8 @@ export function serveReady({ engine, settings, unbound, startedAtMs }: ServerCon
   const text = `writes are refused until the disk recovers: ${engine.observe.writeRefusal()}`
   const [listener] = unbound
   const outage = outagesOf(engine).at(0)?.message
-  const reason = listener ?? settings.cluster?.refusalOf(use) ?? outage ?? (isRefused ? text : null)
+  const reason =
+    listener ?? settings.cluster?.refusalOf(use) ?? refusalOfState(engine, use) ?? outage ?? (isRefused ? text : null)
   const isReady = reason === null
   const since = { started: new Date(startedAtMs).toISOString(), up: `${(Date.now() - startedAtMs) / 1000}s` }
   const body = {

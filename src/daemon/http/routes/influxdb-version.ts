@@ -9,7 +9,7 @@ import type { ServerContext } from '../server-context.js'
 export async function serveInfluxdbVersion(context: ServerContext, exchange: Exchange): Promise<void> {
   const body = await readJsonBody(context, exchange)
   if (body === null) return
-  const admin = versionAdminOf(context.engine, context.authenticator.awaitsVersion2)
+  const admin = versionAdminOf(context.engine, context.authenticator.isOpenByDefault)
   const { version, organization = '' } = body
   const isChange = exchange.req.method === 'POST'
   if (isChange && (version !== 2 || typeof organization !== 'string'))

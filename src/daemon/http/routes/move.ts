@@ -13,9 +13,9 @@ const STEP_BYTES_MAX = 64 * 2 ** 20
 const DOCUMENTS: {
   readonly [Part in keyof MoveDocuments]: (context: ServerContext, exchange: Exchange) => MoveDocuments[Part]
 } = {
-  report: ({ engine, settings: { isAuthEnabled, isAuthByVersion } }) => ({
+  report: ({ engine, settings: { isAuthEnabled, isAuthDefault } }) => ({
     ...engine.moves.report(),
-    logins: isAuthEnabled ? 'always' : isAuthByVersion ? 'on-version-2' : 'never',
+    authSetting: isAuthEnabled || (isAuthDefault ? null : false),
   }),
   layout: ({ engine }) => engine.moves.layout(),
   tables: ({ engine }, exchange) => {
@@ -57,7 +57,9 @@ function parseStep(body: Uint8Array): MoveStep {
     const isWhole =
       step.kind === 'install'
         ? step.meta.databases instanceof Map && step.meta.users instanceof Map
-        : step.kind !== 'lay-out' || Array.isArray(step.layout)
+        : step.kind === 'pause'
+          ? step.leaseMs > 0
+          : step.kind !== 'lay-out' || Array.isArray(step.layout)
     if (isWhole && typeof step.id === 'string' && typeof step.peer === 'string') return step
   } catch {
     // The parser's message would quote the body.

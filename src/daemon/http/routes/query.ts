@@ -24,7 +24,7 @@ export async function serveQuery(context: ServerContext, exchange: Exchange, ide
   const { engine } = context
   // The DROP of a restore must not run once its database has taken writes again, however long the restore has stalled.
   const pause = exchange.param('pause')
-  if (pause !== '' && may(identity, 'admin')) await takePauseStep(context, { kind: 'renew', id: pause })
+  if (pause !== '' && may(identity, 'operate')) await takePauseStep(context, { kind: 'renew', id: pause })
   const idempotencyKey = exchange.param('idempotency_key') || undefined
   if (idempotencyKey !== undefined && !/^[\w-]{1,100}$/.test(idempotencyKey))
     return exchange.error(400, 'idempotency_key must have at most 100 letters, digits, hyphens and underscores')
@@ -33,6 +33,7 @@ export async function serveQuery(context: ServerContext, exchange: Exchange, ide
       params,
       isStoredOnly,
       idempotencyKey,
+      isMaintenance: exchange.param('maintenance') === 'true' && may(identity, 'admin'),
       isReadOnlyContext: exchange.req.method === 'GET',
       authorizer: authorizerOf(identity, engine.catalog),
       ...common,

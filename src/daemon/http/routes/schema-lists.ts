@@ -63,10 +63,12 @@ export function serveMeasurements(context: ServerContext, exchange: Exchange, id
 }
 
 /** `?db=&rp=&measurement=`; without `rp`, of all policies. */
-export function serveColumns(context: ServerContext, exchange: Exchange, identity: Identity): void {
+export async function serveColumns(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
   const [database, policy, measurement] = ['db', 'rp', 'measurement'].map((name) => exchange.param(name))
   const { mayReadIndex } = checkReader(context, identity, { database, policy })
-  const { fields, tags } = columnsOf(catalogOf(context, identity), database, policy, measurement)
+  const catalog = catalogOf(context, identity)
+  const list = () => columnsOf(catalog, database, policy, measurement)
+  const { fields, tags } = await catalog.listFields(list, context.closing)
   answer(exchange, {
     fields,
     tags: mayReadIndex ? tags : tags.map(({ name }) => ({ name, valueCount: null, values: [] })),

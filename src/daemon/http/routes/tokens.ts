@@ -1,10 +1,12 @@
 /**
  * `/api/v1/tokens`: GET lists the stored tokens, POST creates some, and `DELETE ?name=` revokes one. Values are only in bodies,
- * because proxies log URLs.
+ * because proxies log URLs. `PATCH ?db=&instance=&generation=` resumes the scopes that the drop of a restored database has suspended.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { TokenOrder } from '../../../client/documents/token-documents.js'
+import type { TokenAdmin, TokenOrder } from '../../../client/documents/token-documents.js'
+import { resumeScopes } from '../../../engine/index.js'
+import type { Identity } from '../../auth/identity.js'
 import { tokenAdminOf } from '../../auth/token-admin.js'
 import type { Exchange } from '../exchange.js'
 import { parseJsonObject } from '../read-json-body.js'
@@ -15,22 +17,35 @@ import { logChangeByRoute } from '../statement-log.js'
 const CONFIRM_MS_MAX = 3000
 const LOOK_MS = 50
 
-export async function serveTokens(context: ServerContext, exchange: Exchange): Promise<void> {
+export async function serveTokens(context: ServerContext, exchange: Exchange, identity: Identity): Promise<void> {
   const { cluster } = context.settings
   const body = await readQueryBody(context, exchange)
   if (body === null) return
   const order = exchange.req.method === 'POST' ? parseOrder(body) : null
   const doubt = await cluster?.learnNames()
   if (doubt) return exchange.error(503, doubt)
-  const admin = tokenAdminOf(context.engine, (text) => logChangeByRoute(context, exchange, text))
+  const admin = tokenAdminFor(context, exchange, identity)
   const answer = (document: object) =>
     exchange.body(200, 'application/json', `${JSON.stringify(document)}\n`, 'Cache-Control', 'no-store')
   const checking = { is_auth_enabled: context.authenticator.isEnabled }
   if (order) return answer({ ...(await admin.create(order)), ...checking })
   if (exchange.req.method === 'GET') return answer({ ...(await admin.list()), ...checking })
+  if (exchange.req.method === 'PATCH') {
+    const [database, instance, generation] = ['db', 'instance', 'generation'].map((name) => exchange.param(name))
+    if (!/^\d{1,15}$/.test(generation)) return exchange.error(400, 'generation must be a whole number')
+    logChangeByRoute(context, exchange)
+    return answer({
+      tokens: await resumeScopes(context.engine, { database, instance, generation: Number(generation) }),
+    })
+  }
   const revoked = await admin.revoke(exchange.param('name'))
   if (revoked === null) return exchange.error(404, 'token not found')
   answer({ ...revoked, unconfirmed_nodes: await waitForNodes(context) })
+}
+
+export function tokenAdminFor(context: ServerContext, exchange: Exchange, identity: Identity): TokenAdmin {
+  const onChange = (text: string) => logChangeByRoute(context, exchange, text)
+  return tokenAdminOf(context.engine, { identity, isOpenByDefault: context.authenticator.isOpenByDefault, onChange })
 }
 
 function parseOrder(body: Uint8Array): TokenOrder {

@@ -1,4 +1,4 @@
-/** `/api/v1/unfinished-restores?db=NAME`: POST marks a database that a restore is filling, so that tasks wait. DELETE removes the mark. */
+/** `/api/v1/unfinished-restores?db=NAME`: POST marks a database that a restore is filling, so that it refuses queries. DELETE removes the mark. */
 
 import type { Exchange } from '../exchange.js'
 import type { ServerContext } from '../server-context.js'
@@ -6,6 +6,6 @@ import type { ServerContext } from '../server-context.js'
 export async function serveUnfinishedRestores({ engine }: ServerContext, exchange: Exchange): Promise<void> {
   const database = exchange.param('db')
   if (database === '') return exchange.error(400, 'db is required')
-  await engine.tasks.markRestoring(database, exchange.req.method === 'POST')
+  await engine.markRestoring(database, exchange.req.method === 'POST')
   exchange.noContent()
 }

@@ -5,7 +5,7 @@
 
 import {
   type AskedConsistency,
-  describePause,
+  describeRefusal,
   describeUncounted,
   type Engine,
   HyperbyteError,
@@ -116,13 +116,14 @@ function admitTarget(outcome: TargetOutcome, identity: Identity, meta: MetaState
 }
 
 /** While a restore replaces a database, its names and privileges are gone for a moment. Its clients must keep their points. */
-function refusalOfPause({ pauses }: Engine, readIn: (meta: MetaState) => TargetOutcome): RefusedTarget | null {
+function refusalOfPause({ pauses, gate }: Engine, readIn: (meta: MetaState) => TargetOutcome): RefusedTarget | null {
   for (const { databases, meta } of pauses.list()) {
     const before = readIn(meta)
     if (before.kind === 'target' && databases.includes(before.target.database))
-      return refuse(503, describePause(before.target.database))
+      return refuse(503, describeRefusal({ name: 'being-replaced', subject: before.target.database }))
   }
-  return pauses.serverPause === null ? null : refuse(503, pauses.serverPause)
+  const { namesAwaited } = gate
+  return namesAwaited === null ? null : refuse(503, namesAwaited)
 }
 
 /** A malformed request is refused at once. The engine catches up by itself for a missing policy, but knows no mappings. */

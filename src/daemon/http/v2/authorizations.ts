@@ -1,8 +1,4 @@
-/**
- * `/api/v2/authorizations`: our tokens, as InfluxDB 2.x shows them. An admin manages all of them. A token with a permission on
- * authorizations manages those that have no more rights than it has, and any token sees itself. On version 2, a token of 2.x
- * also needs the permission for their user.
- */
+/** `/api/v2/authorizations`: our tokens, as InfluxDB 2.x shows them. `auth/token-rights.ts` says who manages which. */
 
 import { RESOURCE_TYPES, tokenNameOf } from '../../../client/documents/token-documents.js'
 import {
@@ -19,20 +15,13 @@ import {
   withMainName,
 } from '../../../engine/index.js'
 import { may } from '../../auth/may.js'
-import { hasPermission, mayOnResource } from '../../auth/rights-of-version-2.js'
-import { tokenAdminOf } from '../../auth/token-admin.js'
+import { hasPermission, userIdOf, userOf } from '../../auth/permissions.js'
+import { checkNewToken, mayOnToken } from '../../auth/token-rights.js'
 import { makeInfluxTokenValue, randomId } from '../../auth/token-value.js'
-import { waitForNodes } from '../routes/tokens.js'
+import { tokenAdminFor, waitForNodes } from '../routes/tokens.js'
 import { logChangeByRoute } from '../statement-log.js'
 import { applyBucketChange } from './change-bucket.js'
-import {
-  describePermission,
-  isWithin,
-  type Permission,
-  parsePermissions,
-  permissionsOf,
-  toRights,
-} from './permissions.js'
+import { describePermission, type Permission, parsePermissions, permissionsOf, toRights } from './permissions.js'
 import {
   type Call,
   denied,
@@ -40,11 +29,9 @@ import {
   metaOf,
   notFound,
   type Reply,
-  requirePermission,
   resourceRoute,
   stringIn,
 } from './resource-route.js'
-import { permissionOnUser, userIdOf, userOf } from './user-ids.js'
 import { requireBucket } from './visible-buckets.js'
 
 const PATH = '/api/v2/authorizations'
@@ -130,14 +117,8 @@ async function create(call: Call): Promise<Reply> {
   const permissions = parsePermissions(body['permissions'])
   const rights = toRights(permissions)
   const user = chooseUser(call)
-  if (!mayManage(call, 'write', { user, ...rights }))
-    throw denied(
-      call,
-      'creating a token needs an admin, or a token with the same rights that may write authorizations and the user',
-    )
-  const ownId = userIdOf(userOf(identity, metaOf(call)) ?? { name: '' })
-  for (const text of rights.permissions)
-    requirePermission(call, text.replace(/(?<=:orgs\/).+/, 'own').replace(ownId, 'own'))
+  const refusal = checkNewToken(identity, { user, ...rights }, metaOf(call))
+  if (refusal !== null) throw denied(call, refusal)
   // As in InfluxDB, an ID may be one that no bucket has.
   const known = permissions.filter(({ id }) => id && findBucketById(metaOf(call), id))
   // A scope matches only the ID of an alias.
@@ -146,9 +127,8 @@ async function create(call: Call): Promise<Reply> {
   const description = stringIn(call, 'description') ?? ''
   const name = tokenNameOf(description, randomId())
   const expiresMs = identity.kind === 'token' && !may(identity, 'admin') ? identity.token.expiresMs : undefined
-  const admin = tokenAdminOf(context.engine, (text) => logChangeByRoute(context, exchange, text))
   const value = makeInfluxTokenValue()
-  await admin.create({
+  await tokenAdminFor(context, exchange, identity).create({
     names: [name],
     value,
     ...rights,
@@ -179,10 +159,8 @@ async function change(call: Call): Promise<Reply> {
 }
 
 async function remove(call: Call): Promise<undefined> {
-  const { context, exchange } = call
-  await tokenAdminOf(context.engine, (text) => logChangeByRoute(context, exchange, text)).revoke(
-    requireToken(call, 'write').name,
-  )
+  const { context, exchange, identity } = call
+  await tokenAdminFor(context, exchange, identity).revoke(requireToken(call, 'write').name)
   await waitForNodes(context)
 }
 
@@ -208,21 +186,8 @@ function requireToken(call: Call, action: 'read' | 'write'): Token {
   return token
 }
 
-function mayManage(
-  call: Call,
-  action: 'read' | 'write',
-  other: Pick<Token, 'scopes' | 'permissions'> & { readonly name?: string; readonly user?: string | undefined },
-): boolean {
-  const [{ identity }, meta] = [call, metaOf(call)]
-  const mayOnUser = mayOnResource(identity, permissionOnUser(action, other.user, identity, meta), meta)
-  if (mayOnUser === false) return false
-  if (may(identity, 'admin')) return true
-  if (identity.kind !== 'token') return false
-  const { token } = identity
-  if (action === 'read' && other.name === token.name) return true
-  return (
-    hasPermission(token, `${action}:authorizations`) && ((mayOnUser && action === 'read') || isWithin(other, token))
-  )
+function mayManage(call: Call, action: 'read' | 'write', token: Token): boolean {
+  return mayOnToken(call.identity, action, token, metaOf(call))
 }
 
 function refuseMissing(): never {

@@ -12,11 +12,11 @@ import {
   type Privilege,
   type User,
 } from '../../../engine/index.js'
-import { mayOnResource } from '../../auth/rights-of-version-2.js'
+import { may } from '../../auth/may.js'
+import { userIdOf, userOf } from '../../auth/permissions.js'
 import { requireWholeDatabases } from './authorizations.js'
 import { describePermission, type Permission, parsePermissions } from './permissions.js'
 import { type Call, isInactiveIn, metaOf, notFound, type Reply, resourceRoute, stringIn } from './resource-route.js'
-import { userIdOf, userOf } from './user-ids.js'
 import { changePassword, changeUser, createUser, dropUser, requireAdmin } from './users.js'
 
 const PATH = '/private/legacy/authorizations'
@@ -63,10 +63,9 @@ async function create(call: Call): Promise<Reply> {
 /** Any user with a grant can log in as clients of 1.x do. A copy marks its user as a login before the first grant. */
 function listLogins(call: Call, needsNoGrant = false): User[] {
   const meta = metaOf(requireAdmin(call))
-  const hasUsers = mayOnResource(call.identity, 'write:users', meta) ?? true
-  return [...meta.users.values()].filter(
-    ({ legacy, isAdmin, grants }) =>
-      legacy !== undefined || (hasUsers && !isAdmin && (needsNoGrant || grants.size > 0)),
+  const mayWrite = (name: string) => may(call.identity, 'write-user', name, meta)
+  return [...meta.users.values()].filter(({ name, legacy, isAdmin, grants }) =>
+    legacy === undefined ? !isAdmin && (needsNoGrant || grants.size > 0) && mayWrite('') : mayWrite(name),
   )
 }
 

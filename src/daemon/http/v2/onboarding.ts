@@ -4,10 +4,10 @@ import { findBucket, HyperbyteError, isSetupAllowed, organizationOf } from '../.
 import { isFromConsole } from '../../auth/foreign-pages.js'
 import type { Identity } from '../../auth/identity.js'
 import { setUp } from '../../auth/set-up.js'
-import { tokenAdminOf } from '../../auth/token-admin.js'
 import type { Exchange } from '../exchange.js'
 import { readJsonBody } from '../read-json-body.js'
-import type { ServerContext } from '../server-context.js'
+import { tokenAdminFor } from '../routes/tokens.js'
+import { isAuthenticating, type ServerContext } from '../server-context.js'
 import { isFromOtherOrigin } from '../sessions.js'
 import { logChangeByRoute } from '../statement-log.js'
 import { describeToken } from './authorizations.js'
@@ -20,8 +20,8 @@ const NEEDS_LOGINS = `${COMPLETED}, because this server checks no logins; start 
 
 /** Without authentication, the admin and the token of a setup would protect nothing. */
 export async function serveSetup(context: ServerContext, exchange: Exchange): Promise<void> {
-  const { engine, settings, log } = context
-  const isAllowed = (): boolean => settings.isAuthEnabled && isSetupAllowed(engine.catalog.meta)
+  const { engine, log } = context
+  const isAllowed = (): boolean => isAuthenticating(context) && isSetupAllowed(engine.catalog.meta)
   // Anybody may ask, so a server that is set up reads no body.
   const order = isAllowed() ? await readJsonBody(context, exchange) : {}
   if (order === null) return
@@ -51,7 +51,7 @@ export async function serveSetup(context: ServerContext, exchange: Exchange): Pr
   }
   // The console logs in with the password. It never shows this token, and could not revoke it after a lost response.
   if (isFromConsole(exchange.req.headers))
-    await tokenAdminOf(engine, (text) => logChangeByRoute(context, exchange, text)).revoke(tokenName)
+    await tokenAdminFor(context, exchange, { kind: 'unrestricted' }).revoke(tokenName)
   exchange.body(201, 'application/json', JSON.stringify(document), 'Cache-Control', 'no-store')
 }
 

@@ -2,7 +2,7 @@
 
 import { isVersion2, ORGANIZATION_ID, organizationOf } from '../../../engine/index.js'
 import { may } from '../../auth/may.js'
-import { mayOnResource } from '../../auth/rights-of-version-2.js'
+import { mayOnResource } from '../../auth/permissions.js'
 import { logChangeByRoute } from '../statement-log.js'
 import {
   type Call,

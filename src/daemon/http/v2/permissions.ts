@@ -15,7 +15,6 @@ import {
   organizationOf,
   type Token,
 } from '../../../engine/index.js'
-import { hasPermission } from '../../auth/rights-of-version-2.js'
 
 type Action = 'read' | 'write'
 
@@ -37,9 +36,9 @@ const PERMISSION_COUNT_MAX = 2000
 export function parsePermissions(given: unknown): Permission[] {
   if (!Array.isArray(given) || given.length === 0) throw invalid('authorization must include permissions')
   if (given.length > PERMISSION_COUNT_MAX) throw invalid(`a token can have at most ${PERMISSION_COUNT_MAX} permissions`)
-  return given.map((each) => {
+  return given.flatMap((each) => {
     const { action, resource } = Object(each)
-    const { type, id, name } = Object(resource)
+    const { type, id, name, orgID } = Object(resource)
     if (!ACTIONS.includes(action)) throw invalid('the action of a permission must be read or write')
     if (typeof type !== 'string' || !/^[a-zA-Z]{1,32}$/.test(type))
       throw invalid('a permission needs the type of its resource')
@@ -47,6 +46,8 @@ export function parsePermissions(given: unknown): Permission[] {
       throw invalid('the id of a resource must have 16 hexadecimal digits')
     // InfluxDB ignores the name, and so gives the right to all resources.
     if (name && id == null) throw invalid(`a permission names its resource by id, not by name: ${JSON.stringify(name)}`)
+    // No user belongs to an organization, so in InfluxDB such a permission covers none.
+    if (type === 'users' && id == null && orgID) return []
     return { action, type, id: id ?? undefined }
   })
 }
@@ -85,16 +86,8 @@ export function permissionsOf({ scopes, permissions }: Rights, meta: MetaState):
 
 export function describePermission({ action, type, id }: Permission, meta: MetaState) {
   const bucket: NamedBucket | undefined = type === 'buckets' && id ? findBucketById(meta, id) : undefined
-  return { action, resource: { type, id, name: bucket?.name, orgID: ORGANIZATION_ID, org: organizationOf(meta) } }
-}
-
-/** Whether a token with `rights` can do nothing that one with `limit` cannot. */
-export function isWithin(rights: Rights, limit: Rights): boolean {
-  const hasScope = (scope: string) =>
-    limit.scopes.some(
-      (held) => held === scope || (bucketOfScope(scope) !== null && held === `${scope.split('-')[0]}-all`),
-    )
-  return rights.scopes.every(hasScope) && (rights.permissions ?? []).every((text) => hasPermission(limit, text))
+  const organization = type !== 'users' && { orgID: ORGANIZATION_ID, org: organizationOf(meta) }
+  return { action, resource: { type, id, name: bucket?.name, ...organization } }
 }
 
 function invalid(text: string): HyperbyteError {

@@ -6,7 +6,7 @@
 import { decodeIfValid } from '../../../client/address-login.js'
 import { HyperbyteError, isVersion2, type MetaState } from '../../../engine/index.js'
 import type { Identity } from '../../auth/identity.js'
-import { mayOnResource } from '../../auth/rights-of-version-2.js'
+import { mayOnResource } from '../../auth/permissions.js'
 import type { Exchange } from '../exchange.js'
 import { parseJsonBody } from '../read-json-body.js'
 import { readQueryBody } from '../read-query-body.js'

@@ -10,6 +10,7 @@ import {
   type TaskDocument,
 } from '../../../client/documents/task-documents.js'
 import { HyperbyteError, isVersion2, type MetaState, organizationOf } from '../../../engine/index.js'
+import { userIdOf, userOf } from '../../auth/permissions.js'
 import { type ServedTasks, taskAdminOf } from '../../tasks/task-admin.js'
 import { findLogin, taskContextOf } from '../../tasks/task-owner.js'
 import { parseRfc3339 } from '../parse-rfc3339.js'
@@ -27,7 +28,6 @@ import {
   resourceRoute,
   stringIn,
 } from './resource-route.js'
-import { userIdOf, userOf } from './user-ids.js'
 
 const LIMIT_DEFAULT = 100
 const LIMIT_MAX = 500

@@ -5,7 +5,7 @@
 
 import { HyperbyteError, ORGANIZATION_ID, type TelegrafConfig } from '../../../engine/index.js'
 import { may } from '../../auth/may.js'
-import { hasPermission } from '../../auth/rights-of-version-2.js'
+import { hasPermission } from '../../auth/permissions.js'
 import { randomId } from '../../auth/token-value.js'
 import { logChangeByRoute } from '../statement-log.js'
 import { type Call, denied, linksOf, metaOf, notFound, type Reply, resourceRoute, stringIn } from './resource-route.js'

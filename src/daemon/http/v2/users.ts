@@ -3,7 +3,7 @@
 import { quoteName, quoteText } from '../../../engine/client.js'
 import { DECOY_HASH, HyperbyteError, JWT_TOLERANCE_MS, type MetaCommand, type User } from '../../../engine/index.js'
 import { may } from '../../auth/may.js'
-import { mayOnResource } from '../../auth/rights-of-version-2.js'
+import { mayOnResource, permissionOnUser, userIdOf, userOf } from '../../auth/permissions.js'
 import { waitForNodes } from '../routes/tokens.js'
 import { logChangeByRoute } from '../statement-log.js'
 import { tokenIdOf } from './authorizations.js'
@@ -21,7 +21,6 @@ import {
   stringIn,
 } from './resource-route.js'
 import { runChange } from './run-change.js'
-import { permissionOnUser, userIdOf, userOf } from './user-ids.js'
 
 const PATH = '/api/v2/users'
 
@@ -95,7 +94,7 @@ export async function changePassword(call: Call, { name }: User): Promise<undefi
   const { identity, exchange } = call
   const hasOldPassword =
     identity.kind === 'user' && identity.user.name === name && /^Basic /i.test(exchange.req.headers.authorization ?? '')
-  if (!hasOldPassword && !may(identity, 'admin'))
+  if (!hasOldPassword && !may(identity, 'write-user', name, metaOf(call)))
     throw denied(call, 'setting a password needs an admin, or the old password as Basic authentication')
   const password = stringIn(call, 'password') ?? ''
   if (password === '') throw new HyperbyteError('invalid', 'the body must be {"password":"…"}')

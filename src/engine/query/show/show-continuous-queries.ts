@@ -1,11 +1,12 @@
 /** SHOW CONTINUOUS QUERIES: one series for each database, which is empty when the database has none. */
 
-import type { MetaState } from '../../metadata/meta-state.js'
 import type { SeriesFrame } from '../result.js'
 import { listFrame, textColumn } from '../text-frame.js'
+import type { ShowContext } from './show-context.js'
 
-export function* showContinuousQueries(state: MetaState): Iterable<SeriesFrame> {
-  for (const { name, continuousQueries = [] } of state.databases.values()) {
+export function* showContinuousQueries({ catalog, authorizer }: ShowContext): Iterable<SeriesFrame> {
+  for (const { name, continuousQueries = [] } of catalog.meta.databases.values()) {
+    if (authorizer?.isDatabaseVisible(name) === false) continue
     yield listFrame(name, [
       textColumn(
         'name',

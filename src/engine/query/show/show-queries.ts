@@ -1,11 +1,16 @@
-/** SHOW QUERIES: the running queries, including this one. */
+/** SHOW QUERIES: the running queries, including this one. A client sees its own, and those on the databases that it may read. */
 
 import { formatGoDuration } from '../../influxql/duration.js'
 import type { SeriesFrame } from '../result.js'
 import type { QueryInfo } from '../running-queries.js'
 import { integerColumn, listFrame, textColumn } from '../text-frame.js'
+import type { ShowContext } from './show-context.js'
 
-export function* showQueries(queries: readonly QueryInfo[]): Iterable<SeriesFrame> {
+export function* showQueries(
+  all: readonly QueryInfo[],
+  { authorizer, user }: ShowContext & { readonly user?: string | undefined },
+): Iterable<SeriesFrame> {
+  const queries = all.filter((query) => query.user === user || (authorizer?.mayRead(query.database, '') ?? true))
   yield listFrame('', [
     integerColumn(
       'qid',

@@ -109,6 +109,8 @@ export interface Manifest {
   readonly files: readonly ManifestFile[]
   /** Absent when the set has all files. */
   readonly missing?: readonly MissingFile[]
+  /** The databases that a restore had not finished. Absent when there were none. */
+  readonly unfinished?: readonly string[]
   /** Present when the rows were in ClickHouse. */
   readonly clickhouse?: ClickHouseSet
   /** What this set added to the repository. */
@@ -125,6 +127,11 @@ export function lineOf({ instance, selection }: Pick<Manifest, 'instance' | 'sel
   const { databases, excluded, retentionPolicies, start, end } = selection
   const lists = [databases, excluded, retentionPolicies].map((names) => names && [...names].sort())
   return JSON.stringify([instance, ...lists, start !== null, end !== null])
+}
+
+/** A set that is not whole gives exit code 3, and pushes out no whole set. */
+export function isWhole({ missing = [], unfinished = [] }: Pick<Manifest, 'missing' | 'unfinished'>): boolean {
+  return missing.length === 0 && unfinished.length === 0
 }
 
 /** The label of a safety set: the backup that a restore makes of the databases that it replaces. */

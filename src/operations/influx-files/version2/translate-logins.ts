@@ -70,7 +70,7 @@ function toToken(stored: Authorization, context: Context): HashedToken | null {
     const databases = rights[action]
     return databases === 'all' ? `${action}-all` : databases.map((database) => `${action}:${database}`)
   })
-  if (rights.isAdmin) return { name, sha256, scopes: ['admin'] }
+  if (rights.isAdmin) return { name, sha256, scopes: ['admin'], permissions: rights.others }
   if (rights.others.some((permission) => permission.startsWith('read:tasks')))
     context.left.note('on version 1, these tokens see only the tasks that they create here', name)
   return { name, sha256, scopes, ...(!rights.mayCreateTasks && { without_tasks: true }) }

@@ -44,7 +44,9 @@ export function translatePermissions(
   stored: readonly unknown[],
   { databases, soleOrgIds, ...owned }: Organizations,
 ): Rights {
-  const permissions = stored.filter(isKnown)
+  const known = stored.filter(isKnown)
+  // No user belongs to an organization, so such a permission covers none.
+  const permissions = known.filter(({ resource: { type, id, orgID } }) => type !== 'users' || id || !orgID)
   const resourcesOf = (action: string, type: string) =>
     permissions.filter((each) => each.action === action && each.resource.type === type).map(({ resource }) => resource)
   const isUnlimited = ({ id, orgID }: Permission['resource']) =>
@@ -81,7 +83,7 @@ export function translatePermissions(
     .filter(({ resource }) => resource.type !== 'buckets' && (resource.id != null || isUnlimited(resource)))
     .map(({ action, resource: { type, id } }) => `${action}:${type}${id ? `/${id}` : ''}`)
     .filter((text) => /^\w+:[a-zA-Z]{1,32}(\/[\da-f]{16})?$/.test(text))
-  const hasUnknown = permissions.length < stored.length
+  const hasUnknown = known.length < stored.length
   const isNarrowed = permissions.some(
     ({ action, resource }) => resource.id == null && !resourcesOf(action, resource.type).some(isUnlimited),
   )

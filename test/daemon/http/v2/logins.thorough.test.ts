@@ -91,9 +91,7 @@ test('a token creates and deletes none with more rights than its own', async () 
   )
 })
 
-test('all access is an admin, and a permission by name is refused', async () => {
-  const { token } = await authorize([may('read', 'buckets'), may('write', 'buckets'), may('write', 'authorizations')])
-  expect((await as(token!).influxql('SHOW USERS')).status).toBe(200)
+test('a permission by name is refused', async () => {
   await expect(authorize([{ action: 'read', resource: { type: 'buckets', name: 'home' } }])).rejects.toMatchObject({
     statusCode: 400,
   })

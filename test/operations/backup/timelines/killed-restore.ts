@@ -93,7 +93,7 @@ export async function followKilledRestore(lab: Lab, random: Random, place: KillP
 }
 
 async function valuesAt(url: string): Promise<Values> {
-  const search = new URLSearchParams({ db: DATABASE, q: 'SELECT v FROM temp', epoch: 'ns' })
+  const search = new URLSearchParams({ db: DATABASE, q: 'SELECT v FROM temp', epoch: 'ns', maintenance: 'true' })
   const [{ series, error }] = (await (await fetch(`${url}/query?${search}`)).json()).results
   if (error !== undefined) expect(error).toContain('database not found')
   return new Map(series?.[0].values)

@@ -1,23 +1,21 @@
 /**
- * A restore that replaces a database first backs it up, and then drops it. A pause refuses the writes in between with an error on which
- * clients retry. It exists only in the memory of each node, and lapses unless the restore renews it. A pause that has lapsed or that a
- * restart has ended cannot be renewed. So a successful renewal proves that this node has acknowledged no write since the pause began.
+ * Each pause of writers is a lease. It exists only in the memory of each node, which ends it unless its holder renews it. A pause that has
+ * lapsed or that a restart has ended cannot be renewed. So a successful renewal proves that this node has acknowledged no write since the
+ * pause began. state-gate.ts says what each kind of pause refuses, with an error on which clients retry:
  *
- * A pause may instead have a slice: it then refuses only the writes to those points, while the restore writes them. The slice of a view
- * is brief, so writes wait for its end. And while a whole server is replaced, a pause without databases turns each refusal of a name or
- * a login into such an error.
- *
- * The mark of a move refuses all changes in the same way. It is in the metadata, so it never lapses.
+ * - A restore pauses the databases that it replaces, between their backup and their drop.
+ * - A restore or a view pauses a slice, while it writes those points. The slice of a view is brief, so writes wait for its end.
+ * - While a whole server is replaced, a pause turns each refusal of a name or a login into such an error.
+ * - A move pauses all changes of its source, until it commits the cut-over with a mark in the metadata.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HyperbyteError } from '../domain/errors.js'
 import type { MetaState, MovePhase } from '../metadata/meta-state.js'
-import { type Changer, checkMove, isSource } from '../metadata/move-mark.js'
 import type { Region } from '../metadata/repair.js'
 import type { PausedSlice, PauseScope, PauseStep } from '../ports/pause-step.js'
 import type { PointOrder } from '../ports/write-request.js'
-import type { Touches } from '../state/slice-locks.js'
+import type { Touches } from './slice-locks.js'
 
 /** The clients of a killed restore wait this long. */
 const LEASE_MS = 30_000
@@ -35,10 +33,21 @@ export interface WritePause {
   readonly meta: MetaState
   readonly region: (Region & Pick<PausedSlice, 'isOfView'>) | undefined
   readonly isForServer: boolean
+  /** `isFrozen`: views may no longer write either. */
+  move: { readonly peer: string; readonly isFrozen: boolean } | undefined
 }
 
+type Change = 'write' | 'copy' | 'delete' | 'change' | 'revoke' | 'view'
+
+interface PausedState {
+  readonly meta: MetaState
+  readonly gate: { check(activity: Change, database?: string): void }
+}
+
+const NO_PAUSES: readonly WritePause[] = []
+
 export class WritePauses {
-  readonly #state: { readonly meta: MetaState }
+  readonly #state: PausedState
   readonly #monotonicMs: () => number
   readonly #pauses = new Map<string, WritePause & { endMs: number }>()
   /** The changes that have not ended, with the database of each client's write. */
@@ -46,12 +55,12 @@ export class WritePauses {
   /** Takes the step `finish-views`. */
   finishViews = async (): Promise<void> => {}
 
-  constructor(state: { readonly meta: MetaState }, monotonicMs: () => number) {
+  constructor(state: PausedState, monotonicMs: () => number) {
     this.#state = state
     this.#monotonicMs = monotonicMs
   }
 
-  /** `begin` resolves when the earlier writes to the databases have ended. `renew` throws `conflict` when the pause is over. */
+  /** `begin` and `freeze` resolve when the changes that they pause have ended. `renew` and `freeze` throw `conflict` when the pause is over. */
   async take(step: PauseStep): Promise<void> {
     if (step.kind === 'begin') return await this.#begin(step.id, step)
     if (step.kind === 'settle') return await this.#settle(step.phase)
@@ -59,48 +68,40 @@ export class WritePauses {
     if (step.kind === 'end') return void this.#pauses.delete(step.id)
     this.#forgetLapsed()
     const pause = this.#pauses.get(step.id)
-    if (pause === undefined) {
-      throw new HyperbyteError('conflict', 'the pause of writes has ended early, so the safety set may lack points')
+    if (pause === undefined)
+      throw new HyperbyteError('conflict', 'the pause of writes has ended early, so clients may have written meanwhile')
+    if (step.kind === 'renew') pause.endMs = this.#monotonicMs() + LEASE_MS
+    else {
+      pause.move &&= { ...pause.move, isFrozen: true }
+      await Promise.allSettled(this.#running.keys())
     }
-    pause.endMs = this.#monotonicMs() + LEASE_MS
   }
 
   list(): readonly WritePause[] {
+    if (this.#pauses.size === 0) return NO_PAUSES
     this.#forgetLapsed()
     return [...this.#pauses.values()]
   }
 
   has(database: string): boolean {
-    return this.#pauses.size > 0 && this.list().some(({ databases }) => databases.includes(database))
-  }
-
-  /** While the names and logins of the whole server are about to arrive, the text that replaces a refusal of one. Otherwise null. */
-  get serverPause(): string | null {
-    const { meta } = this.#state
-    if (meta.move !== undefined && !isSource(meta.move)) return checkMove(meta, 'client')
-    return this.#pauses.size > 0 && this.list().some(({ isForServer }) => isForServer) ? SERVER_PAUSE : null
+    return this.list().some(({ databases }) => databases.includes(database))
   }
 
   /** The error for a write to a paused slice, or null. Restores and views pass their own slices. */
   refusalOf(touches: Touches, { isRestore, isView }: PointOrder): HyperbyteError | null {
-    if (this.#pauses.size === 0) return null
     for (const { region } of this.list()) {
       if (region === undefined || (region.isOfView ? isView : isRestore) || !touches(region)) continue
-      return region.isOfView ? HELD_BY_VIEW : new HyperbyteError('unavailable', describePause(region.database))
+      if (region.isOfView) return HELD_BY_VIEW
+      const text = `a restore is writing these points of the database ${JSON.stringify(region.database)}; try again`
+      return new HyperbyteError('unavailable', text)
     }
     return null
   }
 
-  /** Throws `unavailable` while the database is paused. */
-  check(database: string, changer: Changer = 'client'): void {
-    this.#checkMove(changer)
-    if (this.has(database)) throw new HyperbyteError('unavailable', describePause(database))
-  }
-
-  /** Runs the write, unless its database is paused. Repeats it while the slice of a view refuses it. */
-  async admit<T>(database: string, write: () => Promise<T>, changer: Changer = 'client'): Promise<T> {
+  /** Runs the write, unless a state refuses it. Repeats it while the slice of a view refuses it. */
+  async admit<T>(database: string, write: () => Promise<T>, activity: 'write' | 'copy' = 'write'): Promise<T> {
     for (let waitedMs = 0; ; waitedMs += POLL_MS) {
-      this.check(database, changer)
+      this.#state.gate.check(activity, database)
       const running = write()
       this.#running.set(running, database)
       try {
@@ -114,17 +115,12 @@ export class WritePauses {
     }
   }
 
-  /** Runs a change that only a move holds back: a delete, a change of the metadata, or a view's write. */
-  async admitChange<T>(changer: Changer, change: () => Promise<T>): Promise<T> {
-    this.#checkMove(changer)
+  /** Runs any other change, unless a state refuses it. A move waits for its end. */
+  async admitChange<T>(activity: Change, change: () => Promise<T>, database?: string): Promise<T> {
+    this.#state.gate.check(activity, database)
     const running = change()
     this.#running.set(running, null)
     return await running.finally(() => this.#running.delete(running))
-  }
-
-  #checkMove(changer: Changer): void {
-    const refusal = checkMove(this.#state.meta, changer)
-    if (refusal !== null) throw new HyperbyteError('unavailable', refusal)
   }
 
   async #settle(phase: MovePhase): Promise<void> {
@@ -132,10 +128,10 @@ export class WritePauses {
       if (waitedMs >= MARK_WAIT_MS_MAX) throw new HyperbyteError('conflict', 'it has not learnt of the move yet')
       await sleep(POLL_MS)
     }
-    await Promise.allSettled([...this.#running.keys()])
+    await Promise.allSettled(this.#running.keys())
   }
 
-  async #begin(id: string, { databases, slice, isForServer = false }: PauseScope): Promise<void> {
+  async #begin(id: string, { databases, slice, isForServer = false, move }: PauseScope): Promise<void> {
     this.#forgetLapsed()
     let { meta } = this.#state
     // A resumed restore must not wait for the pause of its killed run. Of two running restores, the first then drops nothing.
@@ -146,19 +142,15 @@ export class WritePauses {
       meta = other.meta
     }
     const region = slice && { ...slice, startNs: BigInt(slice.start), endNs: BigInt(slice.end) }
-    const endMs = this.#monotonicMs() + (isForServer ? SERVER_LEASE_MS : LEASE_MS)
-    this.#pauses.set(id, { databases, meta, region, isForServer, endMs })
-    const earlier = [...this.#running].filter(([, name]) => name === slice?.database || databases.includes(name!))
+    const endMs = this.#monotonicMs() + (move?.leaseMs ?? (isForServer ? SERVER_LEASE_MS : LEASE_MS))
+    this.#pauses.set(id, { databases, meta, region, isForServer, move: move && { ...move, isFrozen: false }, endMs })
+    const earlier = [...this.#running].filter(
+      ([, name]) => move !== undefined || name === slice?.database || databases.includes(name!),
+    )
     await Promise.allSettled(earlier.map(([write]) => write))
   }
 
   #forgetLapsed(): void {
     for (const [id, { endMs }] of this.#pauses) if (endMs <= this.#monotonicMs()) this.#pauses.delete(id)
   }
-}
-
-const SERVER_PAUSE = 'influx restore --full is replacing this server, or has to be repeated; try again'
-
-export function describePause(database: string): string {
-  return `a restore is replacing the database ${JSON.stringify(database)}; try again`
 }
