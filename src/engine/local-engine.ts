@@ -486,7 +486,7 @@ export class LocalEngine implements Engine, WritePath {
         .noteStop()
         .catch((error) => this.#state.logFault('note the stop for the change feed', error))
     await storage.close()
-    for (const store of [duckdbs.background, duckdbs.duckdb, wal]) await store.close()
+    for (const store of [duckdbs.duckdb, wal]) await store.close()
     await registry.close()
     await giveToOwner(this.#state.options.dataDir)
   }

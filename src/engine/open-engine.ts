@@ -64,7 +64,8 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
     // A member's other nodes have what is damaged here.
     if (options.agreement === undefined) await repairLogs(dataDir, options.nowNs(), options.log)
     const { registry, wal, reserve } = await openStores(options, opened)
-    const duckdbs = await openDuckdbs(options, (duckdb) => opened.push(duckdb))
+    const duckdbs = await openDuckdbs(options)
+    opened.push(duckdbs.duckdb)
     const engine = new LocalEngine(options, { registry, wal, reserve, duckdbs })
     opened.push(engine.rows)
     await engine.start()

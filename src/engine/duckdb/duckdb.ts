@@ -14,7 +14,7 @@ import type {
 import type { ColumnType } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
-import { BACKGROUND_CALL_COUNT_MAX, QUERY_CALL_COUNT_MAX } from '../domain/work/thread-pool.js'
+import { QUERY_CALL_COUNT_MAX } from '../domain/work/thread-pool.js'
 import { appendRows } from './append-rows.js'
 import { CallSlots } from './call-slots.js'
 import type { ColumnAppender } from './column-appender.js'
@@ -33,8 +33,6 @@ export interface DuckdbOptions {
   /** Limits the data in `tempDir`, where DuckDB puts what does not fit into memory. Absent = DuckDB's own limit. */
   readonly tempBytesMax?: number
   readonly threads: number
-  /** A user's statement may hit a bug of DuckDB. By default, all later statements would fail too. */
-  readonly runsUserSql?: boolean
 }
 
 const INTERRUPT_INTERVAL_MS = 50
@@ -73,7 +71,7 @@ export class Duckdb {
     this.memoryBytesMax = Math.max(64, Math.floor(options.memoryBytesMax / 2 ** 20)) * 2 ** 20
     this.threadCount = options.threads
     this.#options = options
-    this.#slots = new CallSlots(options.runsUserSql ? QUERY_CALL_COUNT_MAX : BACKGROUND_CALL_COUNT_MAX)
+    this.#slots = new CallSlots(QUERY_CALL_COUNT_MAX)
   }
 
   /** The first statement loads the library and creates the instance, which takes 0.1 s. */
@@ -381,7 +379,8 @@ async function createInstance(options: DuckdbOptions, memoryMib: number): Promis
     'SET lock_configuration = true',
   ]
   const instance = await createDuckdb(options.threads, {
-    disable_database_invalidation: String(options.runsUserSql === true),
+    // A statement may hit a bug of DuckDB. By default, all later statements would fail too.
+    disable_database_invalidation: 'true',
   })
   try {
     const connection = await instance.connect()

@@ -6,16 +6,12 @@
 import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 
-/** A SQL process appends its id to `sql`. Only earlier versions use `retired`. */
-export const SPILL_FOLDERS = {
-  queries: 'tmp',
-  background: 'tmp.writer',
-  sql: 'tmp.sql-',
-  retired: 'tmp.spare',
-} as const
+/** A SQL process appends its id to `sql`. */
+export const SPILL_FOLDERS = { queries: 'tmp', sql: 'tmp.sql-' } as const
+const OF_EARLIER_VERSIONS = ['tmp.writer', 'tmp.spare']
 
 export async function removeSpillFolders(dataDir: string): Promise<void> {
-  const known = new Set<string>(Object.values(SPILL_FOLDERS))
+  const known = new Set([...Object.values(SPILL_FOLDERS), ...OF_EARLIER_VERSIONS])
   for (const name of await readdir(dataDir)) {
     if (known.has(name.replace(/-\d+$/, '-'))) await rm(path.join(dataDir, name), { recursive: true, force: true })
   }

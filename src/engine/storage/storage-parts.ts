@@ -28,8 +28,6 @@ export interface StorageOptions {
   readonly dataDir: string
   /** Answers queries. */
   readonly duckdb: Duckdb
-  /** Reads whole files for the repair between nodes. It has its own memory, so that it takes none from queries. */
-  readonly background: Duckdb
   readonly columnCacheBytesMax: number
   /** For results that must be kept in memory before they can be returned. */
   readonly queryMemory: MemoryBudget

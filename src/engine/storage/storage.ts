@@ -21,14 +21,15 @@ import type { CachedPiece } from './blocks/cached-piece.js'
 import { ColumnCache } from './blocks/column-cache.js'
 import type { TableUse } from './blocks/column-use.js'
 import { FileReader, type WarmColumns } from './blocks/file-reader.js'
+import { unknownSeriesIn } from './blocks/series-in-files.js'
 import { findVisibleSeries } from './blocks/visible-series.js'
 import { checkTables } from './check-tables.js'
+import type { SeriesSpans } from './cold/cold-index.js'
 import { EmptiedFolders } from './files/emptied-folders.js'
 import { type FileHold, StoredFiles } from './files/stored-files.js'
 import { Generations } from './generations.js'
 import { makePauses } from './pacer.js'
 import { ResultCache } from './result-cache/result-cache.js'
-import { unknownSeriesIn } from './sql/series-in-files.js'
 import type { StorageOptions, StorageParts } from './storage-parts.js'
 import { TableReader } from './table-reader.js'
 import type { TableState } from './table-state.js'
@@ -325,7 +326,7 @@ export class Storage {
 
   /** See `unknownSeriesIn`. */
   unknownSeriesIn(copy: FileEntry, isKnown: (id: bigint) => boolean): AsyncIterable<Uint8Array> {
-    return unknownSeriesIn(this.#parts, copy, isKnown)
+    return unknownSeriesIn(this.#parts.fileReader, copy, isKnown)
   }
 
   /** Of all measurements in the copy, also those that are no members. */
@@ -359,6 +360,11 @@ export class Storage {
   /** The file must be pinned. */
   layoutOf(file: FileEntry): Promise<FileLayout> {
     return this.#parts.fileReader.layout(file)
+  }
+
+  /** The file must be pinned. */
+  seriesSpansOf(file: FileEntry): Promise<SeriesSpans> {
+    return this.#parts.fileReader.seriesSpans(file)
   }
 
   columnUseOf(table: TableName): Readonly<TableUse> | undefined {

@@ -33,6 +33,7 @@ import { bytesIn, type FileEntry, isCold } from '../registry/file-entry.js'
 import { findMember } from '../registry/file-members.js'
 import { aggregateEnds, endsOfRows } from './blocks/aggregate-ends.js'
 import { aggregateInKernel } from './blocks/aggregate-in-kernel.js'
+import { findDisorder } from './blocks/find-disorder.js'
 import { findPresent, hasEndIn } from './blocks/find-present.js'
 import { locateSeries } from './blocks/locate-series.js'
 import type { BlockContext } from './blocks/lookup-batch.js'
@@ -81,7 +82,6 @@ import {
   spanOf,
 } from './source-set.js'
 import { aggregateBySql } from './sql/aggregate-by-sql.js'
-import { findDisorder } from './sql/find-disorder.js'
 import { keepIfEnough, type OpenRelation, openRelation, type RelationRequest } from './sql/open-relation.js'
 import { scanInParts } from './sql/scan-in-parts.js'
 import { IN_LIST_MAX, listSeriesIds, type SelectionContext } from './sql/series-selection.js'
@@ -345,14 +345,12 @@ export class TableReader implements Scanner {
   async checkFile(id: number): Promise<string | null> {
     const file = this.#fileOf(id)
     if (file === undefined) throw new HyperbyteError('invalid', `there is no file ${id}`)
-    const { files, options } = this.#parts
+    const { files, fileReader } = this.#parts
     if (isCold(file)) {
       const textOf = (error: HyperbyteError) => (error.code === 'corrupt' ? error.message : Promise.reject(error))
       return await files.check(file).then(() => null, textOf)
     }
-    return await files
-      .withRehashed([file], () => findDisorder(options.duckdb, file, files.pathOf(file)))
-      .catch((error: Error) => error.message)
+    return await files.withRehashed([file], () => findDisorder(fileReader, file)).catch((error: Error) => error.message)
   }
 
   #fileOf(id: number): FileEntry | undefined {

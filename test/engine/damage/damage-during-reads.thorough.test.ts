@@ -7,6 +7,7 @@ import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { sqlEventsOf } from '../../../src/daemon/http/sql-events.js'
 import { Duckdb } from '../../../src/engine/duckdb/duckdb.js'
 import { SqlLease } from '../../../src/engine/sql-process/sql-lease.js'
+import { FileReader } from '../../../src/engine/storage/blocks/file-reader.js'
 import { openTestPostgres } from '../../daemon/postgres/open-test-postgres.js'
 import { BY_SQL, type TestEngine } from '../open-test-engine.js'
 import { askSql, readRows, sqlRequestOf } from '../sql-query/ask-sql.js'
@@ -207,7 +208,11 @@ test('an answer that is cut at the row limit fails if a file was damaged after i
 test('a file that is damaged while its index is made stays local', async () => {
   const tiered = await Tiered.open()
   await tiered.db.write(linesOf(textsOf(3000, 600)))
-  damageAt(/SELECT _series, min\("time"\)/, tiered, 'data')
+  const { seriesSpans } = FileReader.prototype
+  vi.spyOn(FileReader.prototype, 'seriesSpans').mockImplementationOnce(function (this: FileReader, file) {
+    flipBit(largestIn(tiered, 'data'))
+    return seriesSpans.call(this, file)
+  })
   await expect(moveAll(tiered.db.engine)).rejects.toThrow('its SHA-256 is not what was written')
   expect(tiered.db.engine.damages.list()).toMatchObject([{ kind: 'damaged-file' }])
   expect(tiered.db.engine.observe.inspection.files().map(({ file }) => file.cold)).toEqual([undefined])

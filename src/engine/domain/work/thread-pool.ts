@@ -7,7 +7,6 @@
 import pLimit from 'p-limit'
 
 export const QUERY_CALL_COUNT_MAX = 6
-export const BACKGROUND_CALL_COUNT_MAX = 2
 
 /** Like the pool, these belong to the process. */
 export const POOL_SHARES = {

@@ -29,7 +29,7 @@ export const SERIES: StoredColumn = { column: SERIES_COLUMN, type: 'unsigned' }
 export const TIME: StoredColumn = { column: TIME_COLUMN, type: 'time' }
 
 /** The file's `literalPath` is a value of the statement. DuckDB then reads the footer once, see `joinSelection`. */
-export const FILE_RELATION = 'read_parquet(?, hive_partitioning = false)'
+const FILE_RELATION = 'read_parquet(?, hive_partitioning = false)'
 
 export type ReadSparse = (column: StoredColumn) => Promise<SparseColumn>
 

@@ -4,19 +4,19 @@
  * the blocks that were decoded, and most queries need no SQL.
  */
 
+import { withRoom } from '../../domain/collections/with-room.js'
 import { assert } from '../../domain/errors.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import { eachAtOnce } from '../../domain/work/each-at-once.js'
-import { literalPath } from '../../duckdb/literal-path.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
 import type { FileColumn } from '../../registry/column-list.js'
 import type { FileEntry } from '../../registry/file-entry.js'
-import { type ColumnPiece, concatColumns } from '../concat-columns.js'
+import type { SeriesSpans } from '../cold/cold-index.js'
 import { isSmall } from '../files/file-bytes.js'
 import { coveredShare } from '../source-set.js'
-import { BlockLoader, type ColumnRead, FILE_RELATION, keyOf, SERIES, TIME } from './block-loader.js'
-import type { BlockTimes } from './block-times.js'
+import { BlockLoader, type ColumnRead, keyOf, SERIES, TIME } from './block-loader.js'
+import { type BlockTimes, timeReader } from './block-times.js'
 import type { CachedPiece, SeriesIds } from './cached-piece.js'
 import type { ColumnCache, WarmPart } from './column-cache.js'
 import { ColumnUse } from './column-use.js'
@@ -126,23 +126,43 @@ export class FileReader {
     return this.#cache.get(keyOf(place, column)) !== undefined
   }
 
+  /** Reads the series and times of a whole file, one block after the other. They do not go into the cache. */
+  async *walk(file: FileEntry): AsyncGenerator<BlockPlace & Omit<Block, 'columns'>> {
+    const layout = await this.layout(file)
+    for (let block = 0; block < layout.groupStarts.length - 1; block++) {
+      const place = { file, layout, block }
+      const [series, times] = await this.loader.load([SERIES, TIME].map((column) => ({ place, column, isKept: false })))
+      yield { ...place, series: series as SeriesRuns, times: times as BlockTimes }
+      await this.#access.pause()
+    }
+  }
+
+  /** All series of a local file in ascending order, each with its first and last time. */
+  async seriesSpans(file: FileEntry): Promise<SeriesSpans> {
+    const spans = { ids: new BigUint64Array(0), firstNs: new BigInt64Array(0), lastNs: new BigInt64Array(0) }
+    let count = 0
+    for await (const { series, times } of this.walk(file)) {
+      const timeOf = timeReader(times)
+      spans.ids = withRoom(spans.ids, count + series.ids.length)
+      spans.firstNs = withRoom(spans.firstNs, count + series.ids.length)
+      spans.lastNs = withRoom(spans.lastNs, count + series.ids.length)
+      for (let i = 0; i < series.ids.length; i++) {
+        // A series may go on from the block before.
+        if (series.ids[i] !== spans.ids[count - 1]) {
+          spans.ids[count] = series.ids[i]
+          spans.firstNs[count++] = timeOf(series.starts[i])
+        }
+        spans.lastNs[count - 1] = timeOf(series.starts[i + 1] - 1)
+      }
+    }
+    const { ids, firstNs, lastNs } = spans
+    return { ids: ids.slice(0, count), firstNs: firstNs.slice(0, count), lastNs: lastNs.slice(0, count) }
+  }
+
   /** All series of a local file. */
   seriesIds(file: FileEntry): Promise<SeriesIds> {
     return this.#cache.load(`${file.id}/series`, async () => {
-      const sql = `SELECT DISTINCT "${SERIES_COLUMN}" FROM ${FILE_RELATION} ORDER BY 1`
-      const { duckdb, files } = this.#access
-      const pieces: ColumnPiece[] = []
-      let count = 0
-      for await (const { rowCount, columns } of duckdb.stream(
-        sql,
-        [literalPath(files.pathOf(file))],
-        ['unsigned'],
-        null,
-      )) {
-        pieces.push({ columns, from: 0, to: rowCount })
-        count += rowCount
-      }
-      const ids = concatColumns(pieces, 0, count).values as BigUint64Array
+      const { ids } = await this.seriesSpans(file)
       return { byteCount: ids.byteLength, ids }
     }) as Promise<SeriesIds>
   }

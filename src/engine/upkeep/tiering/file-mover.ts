@@ -56,8 +56,8 @@ export class FileMover {
   }
 
   async upload(files: readonly FileEntry[], owner: string): Promise<void> {
-    const { storage, duckdbs, registry, nowMs, options } = this.#state
-    const parts = { storage, nowMs, cold: this.#cold, duckdb: duckdbs.duckdb, pace: (n: number) => this.#pace(n) }
+    const { storage, registry, nowMs, options } = this.#state
+    const parts = { storage, nowMs, cold: this.#cold, pace: (n: number) => this.#pace(n) }
     const period = Math.floor(nowMs() / Math.max(1, timingOf(options.tier!).garbageMs))
     const keyOf = (file: FileEntry): string => objectKeyOf(owner, file, period)
     const note = (some: readonly FileEntry[]): Promise<void> =>

@@ -3,13 +3,10 @@
 import { createHash } from 'node:crypto'
 import { open } from 'node:fs/promises'
 import { HyperbyteError } from '../../domain/errors.js'
-import type { Duckdb } from '../../duckdb/duckdb.js'
-import { readParquetSql } from '../../duckdb/literal-path.js'
 import type { FileEntry } from '../../registry/file-entry.js'
 import type { ColdFiles } from '../../storage/cold/cold-files.js'
-import { chunksOf, encodeIndex, PAGE_BYTES, type SeriesSpans, sumsOf } from '../../storage/cold/cold-index.js'
+import { chunksOf, encodeIndex, PAGE_BYTES, sumsOf } from '../../storage/cold/cold-index.js'
 import { sha256Of } from '../../storage/cold/cold-objects.js'
-import { type ColumnPiece, concatColumns } from '../../storage/concat-columns.js'
 import { readByPool } from '../../storage/files/read-bytes.js'
 import type { Storage } from '../../storage/storage.js'
 import { indexKeyOf } from '../../tier/bucket-keys.js'
@@ -19,7 +16,6 @@ const PIECE_BYTES = 16 * PAGE_BYTES
 export interface UploadParts {
   readonly storage: Storage
   readonly cold: ColdFiles
-  readonly duckdb: Duckdb
   /** Resolves when so many more bytes may be sent. */
   readonly pace: (byteCount: number) => Promise<void>
   readonly nowMs: () => number
@@ -27,7 +23,7 @@ export interface UploadParts {
 
 /** Returns the file's cold entry. The file must be pinned, and the registry must have `key` as garbage. */
 export async function uploadFile(parts: UploadParts, file: FileEntry, key: string): Promise<FileEntry> {
-  const { storage, cold, duckdb, pace, nowMs } = parts
+  const { storage, cold, pace, nowMs } = parts
   const { requests } = cold
   const path = storage.files.pathOf(file)
   const layout = await storage.layoutOf(file)
@@ -36,7 +32,7 @@ export async function uploadFile(parts: UploadParts, file: FileEntry, key: strin
   await requests.put(key, readChecked(file, path, sums, pace), file.byteCount)
   // Damage since the hash would get into the index.
   const recheck = await storage.files.disk.verifyAround([file], null)
-  const series = await readSeries(duckdb, path).finally(recheck)
+  const series = await storage.seriesSpansOf(file).finally(recheck)
   const index = encodeIndex({ tailStart, series, sums: Uint32Array.from(sums) })
   await requests.put(indexKeyOf(key), index, index.length)
   const facts = await requests.head(key)
@@ -75,16 +71,4 @@ async function* readChecked(
   } finally {
     await handle.close()
   }
-}
-
-async function readSeries(duckdb: Duckdb, path: string): Promise<SeriesSpans> {
-  const sql = `SELECT _series, min("time"), max("time") FROM ${readParquetSql([path])} GROUP BY 1 ORDER BY 1`
-  const pieces: ColumnPiece[] = []
-  let count = 0
-  for await (const { rowCount, columns } of duckdb.stream(sql, [], ['unsigned', 'time', 'time'], null)) {
-    pieces.push({ columns, from: 0, to: rowCount })
-    count += rowCount
-  }
-  const [ids, firstNs, lastNs] = [0, 1, 2].map((column) => concatColumns(pieces, column, count).values)
-  return { ids, firstNs, lastNs } as SeriesSpans
 }
