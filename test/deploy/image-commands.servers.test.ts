@@ -36,6 +36,7 @@ test('the init script, a printed configuration, a PID file and influx work as in
   writeFileSync(join(cwd, 's.sql'), '# DDL\nUSE demo\nCREATE DATABASE second\n')
   expect(await succeed('influx -import -path s.sql 2>&1')).toContain('found USE')
   expect(await server.ask('SHOW DATABASES')).toEqual(['x-y', 'one', 'two', 'second'])
+  expect(await (await fetch(`${server.url}/sql`, { method: 'POST', body: 'SELECT 6 * 7' })).text()).toContain('[[42]]')
   await server.stop()
   expect(existsSync(join(cwd, 'run/pid'))).toBe(false)
   await fail('influx -execute exit', 1, server.url)
