@@ -38,7 +38,7 @@ function explain(error: unknown): null {
   if (status === 409) {
     const hint = message.endsWith('this value')
       ? 'revoke that token, and create one with all the scopes that its clients need'
-      : 'choose another one; hyperbyte token list and hyperbyte user list show the names in use'
+      : 'choose another one, or revoke that token first; hyperbyte token list and hyperbyte user list show the names in use'
     throw new OperationError(message, { exit: 'conflict', hint })
   }
   throw error

@@ -117,7 +117,7 @@ EXIT CODES
       helpGroup: TABLE,
       helpValue: 'ZONE',
       summary:
-        'Time zone of times without one, such as Europe/Zurich or -08:00. Without it, such a time of day stops the import, and a bare date is in UTC.',
+        'Time zone of times without one, such as Europe/Zurich or -08:00. Without it, such a time or a bare date stops the import.',
     }),
     'repeated-hour': Flags.option({ options: REPEATED_HOURS })({
       helpGroup: TABLE,

@@ -33,7 +33,7 @@ interface Entry {
 /** Prints a file that `serve --config` can read. Hidden secrets are missing in it. */
 export function renderConfig(config: LoadedConfig, { isOriginShown, areSecretsShown }: RenderOptions): string {
   return renderSections(loadedEntries(config), ({ key, row, value, origin }) => {
-    const line = `${nameInSection(key)} = ${printValue(row, value, areSecretsShown)}`
+    const line = printLine(key, printValue(row, value, areSecretsShown), origin === 'default')
     return isOriginShown ? `${line.padEnd(48)} # ${origin}` : line
   })
 }
@@ -51,7 +51,7 @@ export function renderChosen(config: LoadedConfig, replaced: ReadonlyMap<string,
 export function renderDefaults(machine: Machine): string {
   return renderSections(
     allEntries(),
-    ({ key, row }) => `# ${row.text}\n${nameInSection(key)} = ${printValue(row, row.default(machine))}`,
+    ({ key, row }) => `# ${row.text}\n${printLine(key, printValue(row, row.default(machine)), true)}`,
   )
 }
 
@@ -74,6 +74,12 @@ const TEMPLATE_PROFILE = `# A profile is a set of tables that overrides the othe
 # username = "reader"
 # password-file = "/run/secrets/hyperbyte"
 `
+
+/** In a file, `auth-enabled = false` would turn off the authentication that a data directory keeps. */
+function printLine(key: string, text: string, isDefault: boolean): string {
+  const isUnset = isDefault && key === 'http.auth-enabled' && text === 'false'
+  return `${isUnset ? '# ' : ''}${nameInSection(key)} = ${text}`
+}
 
 function printValue(row: OptionRow<unknown>, value: unknown, areSecretsShown = false): string {
   return row.isSecret && value !== '' && !areSecretsShown ? HIDDEN_SECRET : row.parser.print(value)

@@ -20,7 +20,13 @@ import { printListenAddress } from '../config/option-parsers.js'
 import type { ConfigValues } from '../config/option-table.js'
 import { readCertificate, readPostgresCertificate, type ServerCertificate } from '../config/read-certificate.js'
 import { renderConfig } from '../config/render-config.js'
-import { type Engine, type EngineOptions, type MetaState, makePrivateDirectory } from '../engine/index.js'
+import {
+  type Engine,
+  type EngineOptions,
+  hasAdminLogin,
+  type MetaState,
+  makePrivateDirectory,
+} from '../engine/index.js'
 import { ServerActivity } from './activity/server-activity.js'
 import { createFirstAdmin } from './auth/create-first-admin.js'
 import { checkDefaultLogins, keepLogins } from './auth/kept-logins.js'
@@ -289,6 +295,10 @@ async function serveClients(
     const { users, tokens = [] } = services.engine.catalog.meta
     if (!isAuthEnabled && users.size + tokens.length > 0)
       log.warn('this server has users or tokens, but checks none of them until you set http.auth-enabled')
+    if (isAuthEnabled && !hasAdminLogin(services.engine.catalog.meta))
+      log.warn(
+        'this server has no admin, so any client can create the first one: run hyperbyte user create NAME --admin',
+      )
     const [store] = measureSections(services.engine, STORE_SECTIONS)
     const isConsoleOff = !values['http.console-enabled']
     const hasDatabases = services.engine.catalog.meta.databases.size > 0

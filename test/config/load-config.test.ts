@@ -3,7 +3,7 @@ import type { ConfigSources } from '../../src/config/config-sources.js'
 import { ConfigError, loadConfig } from '../../src/config/load-config.js'
 import type { ConfigKey } from '../../src/config/option-table.js'
 import { sharedPlaces } from '../../src/config/read-config.js'
-import { describeOrigin, renderConfig, renderTemplate } from '../../src/config/render-config.js'
+import { describeOrigin, renderConfig, renderDefaults, renderTemplate } from '../../src/config/render-config.js'
 
 const GIB = 2 ** 30
 
@@ -287,4 +287,12 @@ test.each([
   ],
 ])('a cluster that cannot keep its promises is refused: %o', (environment, fault) => {
   expect(() => loadConfig(sources({ environment }))).toThrow(fault)
+})
+
+test('a printed configuration turns off no authentication that a data directory keeps', () => {
+  const print = (environment = {}) =>
+    renderConfig(loadConfig(sources({ environment })), { isOriginShown: false, areSecretsShown: true })
+  const originIn = (text: string) => loadConfig(sources({ files: [file(text)] })).origins['http.auth-enabled'].kind
+  const texts = [print(), renderDefaults(sources().machine), print({ HYPERBYTE_HTTP_AUTH_ENABLED: 'false' })]
+  expect(texts.map(originIn)).toEqual(['default', 'default', 'file'])
 })

@@ -2,6 +2,7 @@
 
 import { pushAll, shell } from '../../engine/client.js'
 import type { RestoreRowsOutcome } from '../../operations/restore/restore-outcome.js'
+import { listTokens } from '../../operations/restore/restore-users.js'
 import { formatBytes, formatCount, formatCounted, formatSeconds } from '../progress/format-quantity.js'
 import type { Restored } from './restored.js'
 
@@ -101,7 +102,9 @@ function describeRows(rows: RestoreRowsOutcome): string[] {
   }
   for (const text of rows.grants) lines.push(`  gave back a privilege: ${text}`)
   if (rows.resumedTokens.length > 0)
-    lines.push(`  gave back the scopes of ${formatCounted(rows.resumedTokens.length, 'token')}`)
+    lines.push(
+      `  gave back the scopes of ${formatCounted(rows.resumedTokens.length, 'token')}: ${listTokens(rows.resumedTokens)}`,
+    )
   for (const text of leftOut) lines.push(`  left out ${text}`)
   return lines
 }

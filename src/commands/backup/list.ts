@@ -91,7 +91,9 @@ EXIT CODES
     const newest = timelinesOfSets.get(sets.find(({ id }) => timelinesOfSets.has(id))?.id ?? '')
     const originOf = (set: ListedSet) => describeOrigin(set, timelinesOfSets.get(set.id), newest)
     const columns = columnsOf(flags.repo, nowMs, originOf)
-    const isNoteShown = sets.some((set) => set.state === 'partial' || isAhead(set, nowMs) || originOf(set) !== null)
+    const isNoteShown = sets.some(
+      (set) => set.state === 'partial' || set.head?.isWhole === false || isAhead(set, nowMs) || originOf(set) !== null,
+    )
     const shown = isNoteShown ? columns : columns.filter(({ name }) => name !== 'NOTE')
     this.log(renderList(shown, sets, flags, terminalWidth()))
     if (chains.length > 0 && !flags['no-header'] && flags.columns === undefined)
@@ -189,6 +191,7 @@ function columnsOf(repo: string, nowMs: number, originOf: (set: ListedSet) => st
       rank: 9,
       cell: (set) => {
         if (set.state === 'partial') return shell`run: hyperbyte backup prune --repo ${repo} --partial`
+        if (set.head?.isWhole === false) return 'incomplete; backup show says why'
         return isAhead(set, nowMs)
           ? shell`wrong clock; after a later backup: hyperbyte backup prune --repo ${repo} --set ${set.id}`
           : (originOf(set) ?? '')
@@ -202,6 +205,7 @@ function toDocument({ id, timeMs, state, isPinned, type, head, check, range, dat
     id,
     time: head?.time ?? new Date(timeMs).toISOString(),
     state,
+    whole: head?.isWhole ?? null,
     pinned: isPinned,
     type,
     parent: head?.parent ?? null,

@@ -184,6 +184,8 @@ function describeRefusal(identity: Identity, route: Route, action: ServerAction)
   const [user, isToken] = [nameOf(identity), identity.kind === 'token']
   if (may(identity, 'admin')) return `the token ${user} is no operator's token: it lacks the permission write:users`
   const { scopes } = SERVER_ACTIONS[action]
+  if (identity.kind === 'token' && action === 'collect' && identity.token.suspended !== undefined)
+    return `the scopes of the token ${user} are suspended, because their database was dropped`
   if (isToken && action === 'collect') return `the token ${user} has no scope for a database, such as append:NAME`
   if (isToken && scopes.length > 0) return `the token ${user} lacks the scope ${scopes.join(' or ')}`
   return route.refusal ?? 'admin privilege required'

@@ -22,7 +22,7 @@ import type { DatabaseRuntime } from '../state/database-runtime.js'
 import type { HeldFields } from './held-fields.js'
 
 const NAMED_VALUES_MAX = 3
-const TYPE_REMEDY = 'send that type or another name, or let an admin delete or REPAIR the values of that type'
+const TYPE_REMEDY = 'send that type or another name, or let an admin drop the wrong values and run REPAIR … CAST'
 
 export interface TaggedTarget {
   readonly runtime: DatabaseRuntime

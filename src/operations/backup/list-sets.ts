@@ -4,7 +4,7 @@ import { eachAtOnce } from '../../engine/client.js'
 import { BackupError } from './backup-error.js'
 import { contentOf } from './content-of.js'
 import { inOrderMade, type MadeSet, setsBefore } from './made-order.js'
-import { blobsOf, type Manifest, timeRange } from './repository/manifest.js'
+import { blobsOf, isWhole, type Manifest, timeRange } from './repository/manifest.js'
 import type { Repository, SetCheck, SetEntry } from './repository/repository.js'
 import { isBeingWritten } from './repository/repository-lock.js'
 import { setTimeMs } from './set-id.js'
@@ -18,6 +18,7 @@ export type SetState = 'verified' | 'written' | 'damaged' | 'running' | 'partial
 export interface SetHead
   extends Pick<Manifest, 'time' | 'type' | 'parent' | 'instance' | 'restores' | 'labels' | 'selection' | 'verified'> {
   readonly fileCount: number
+  readonly isWhole: boolean
 }
 
 export interface ListedSet extends MadeSet {
@@ -73,7 +74,18 @@ async function listSet(repository: Repository, { id, state, isPinned, isChecked 
       after: setsBefore(manifest),
       state: check?.isGood === false ? 'damaged' : isReadBack ? 'verified' : 'written',
       type,
-      head: { time, type, parent, instance, restores, labels, selection, verified, fileCount },
+      head: {
+        time,
+        type,
+        parent,
+        instance,
+        restores,
+        labels,
+        selection,
+        verified,
+        fileCount,
+        isWhole: isWhole(manifest),
+      },
       check,
       range: timeRange(manifest),
       dataBytes: byteCount,

@@ -35,6 +35,10 @@ export async function restoreTokens(engine: Engine, saved: MetaState, warn: (tex
 const SHOWN_COUNT_MAX = 50
 
 export function describeRestoredTokens(names: readonly string[]): string {
+  return `restored these tokens; if you have revoked one since, revoke it again: ${listTokens(names)}`
+}
+
+export function listTokens(names: readonly string[]): string {
   const rest = names.length > SHOWN_COUNT_MAX ? ', and more that hyperbyte token list shows' : ''
-  return `restored these tokens; if you have revoked one since, revoke it again: ${names.slice(0, SHOWN_COUNT_MAX).join(', ')}${rest}`
+  return names.slice(0, SHOWN_COUNT_MAX).join(', ') + rest
 }

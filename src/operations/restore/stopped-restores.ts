@@ -1,6 +1,7 @@
 /**
  * Only `--resume` continues a stopped restore, and only with the same flags. Any other restore starts anew. It is refused while a stopped
  * restore of the same database has work left that only its notes describe: a replacement, or policies that lack their rollups.
+ * A restore that the half-restored database stands in the way of is refused here too, so that the notes stay for `--resume`.
  */
 
 import { readdir, readFile, stat } from 'node:fs/promises'
@@ -8,9 +9,10 @@ import path from 'node:path'
 import { printJson } from '../../engine/index.js'
 import { BackupError } from '../backup/backup-error.js'
 import { readBegun } from './begun-note.js'
-import type { TargetPlan } from './check-target.js'
+import { refuseExisting, type TargetPlan } from './check-target.js'
 import type { IfExists, RestoreDirectoryOptions, RestoreRowsOptions } from './restore-options.js'
 import type { RestoreOutcome } from './restore-outcome.js'
+import { TargetDatabases } from './target-databases.js'
 
 export const STAGE_PREFIX = 'hyperbyte-restore-'
 export const OUTCOME = 'outcome'
@@ -43,10 +45,19 @@ export async function checkStoppedRestore(stage: string, options: RestoreRowsOpt
   if (begun === null || staged?.target !== options.target.name) return
   const shared = staged.plan.databases.filter((name) => databases?.includes(name) ?? true)
   const hasWorkLeft = begun.copy !== null || begun.rollups.length > 0 || begun.reopened !== undefined
-  if (shared.length === 0 || !(hasWorkLeft || options.isResumed)) return
+  if (shared.length === 0 || !(hasWorkLeft || options.isResumed || (await isInTheWay(shared, options)))) return
   const kind = begun.copy === null ? 'restore' : 'restore with --if-exists replace'
   const copy = begun.copy === null ? '' : `; the old data is in the set ${begun.copy}`
   throw unfinishedError(`a ${kind} of ${shared.join(', ')} has not finished${copy}`, stage, staged.resumeCommand)
+}
+
+async function isInTheWay(databases: readonly string[], options: RestoreRowsOptions): Promise<boolean> {
+  if (options.ifExists !== 'fail') return false
+  const existing = await new TargetDatabases(options.target).existing(databases)
+  return await refuseExisting(existing, options).then(
+    () => false,
+    (error) => error instanceof BackupError || Promise.reject(error),
+  )
 }
 
 export function unfinishedError(text: string, stage: string, resumeCommand = 'its command with --resume'): BackupError {

@@ -65,6 +65,10 @@ export class MemoryCatalog implements Catalog, CatalogWriter {
     return types
   }
 
+  async listFields<T>(list: () => T | Promise<T>): Promise<T> {
+    return await list()
+  }
+
   async applyMeta(command: MetaCommand): Promise<void> {
     this.meta = applyMetaCommand(this.meta, command)
     if (command.kind !== 'drop-database') return

@@ -42,6 +42,8 @@ test('a half-restored database takes writes, refuses queries and exports by name
   })
   expect(await command('debug status --check')).toMatchObject({ exit: 8, stdout: expect.stringContaining('--resume') })
   for (const probe of ['/health', '/health/ready']) expect((await send('GET', probe)).status).toBe(200)
+  // A plain repeat is refused, and leaves the progress alone.
+  expect(await restore()).toMatchObject({ exit: 7, stderr: expect.stringContaining('--resume') })
   expect((await restore(' --resume')).exit).toBe(0)
   expect(await countsOf(db)).toEqual({ meter: 4, temp: 3 })
   expect((await command('debug status --check')).exit).toBe(0)
@@ -55,6 +57,8 @@ test('its backups are incomplete, and push out no whole set', async () => {
   }
   const { sets } = await json('backup list')
   expect(sets.map(({ id }: { id: string }) => id)).toEqual([expect.any(String), whole])
+  expect(sets).toMatchObject([{ whole: false }, { whole: true }])
+  expect((await run('backup list')).stdout).toContain('incomplete')
   expect((await json(`backup show --set ${sets[0].id}`)).unfinished_restores).toEqual(['db'])
 })
 
