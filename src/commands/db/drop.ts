@@ -33,7 +33,7 @@ EXIT CODES
     return await withTarget(flags, async (target) => {
       const measurementCount = await countMeasurements(target, args.name)
       const tokenCount = await countTokens(target, args.name)
-      const what = `database ${args.name} with ${measurementCount} measurements`
+      const what = `database ${args.name} with ${counted(measurementCount, 'measurement')}`
       const suspension = (verb: string) =>
         tokenCount === 0 ? '' : `, and ${verb} the scopes of ${counted(tokenCount, 'token')} on it`
       await confirmDestruction(`drop ${what}${suspension('suspend')}`, flags.yes)

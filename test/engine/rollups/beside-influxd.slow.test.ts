@@ -28,18 +28,22 @@ needs('InfluxDB 1.13').test(
     const otherwise: string[] = []
     for (let i = 0; i < QUERY_COUNT; i++) {
       if (i === QUERY_COUNT / 4) await rollup.db.engine.flush()
-      const { text, fitted } = randomQuery(random)
+      const { text, fitted, isRepeated } = randomQuery(random)
       const { series, error } = await ask(server.url, 'db', text)
       if (fitted === null) {
         expect(error, text).toContain(SEAM)
         continue
       }
       expect(error, text).toBeUndefined()
-      const raw = (await ask(influxd.url, 'db', fitted)).series?.map(withOneType)
+      const askWide = async (url: string, db: string) => {
+        const wide = (await ask(url, db, fitted)).series
+        return isRepeated ? repeatedAsIn(series, wide) : wide
+      }
+      const raw = (await askWide(influxd.url, 'db'))?.map(withOneType)
       if (isNear(series, raw)) equalCount += Number(raw !== undefined)
       else {
         // At a change of clocks, a few answers from raw points differ from influxd's too.
-        const own = (await ask(server.url, 'all', fitted)).series
+        const own = await askWide(server.url, 'all')
         if (!isNear(series, own)) expect(series, `${text}\n${fitted}`).toEqual(own)
         otherwise.push(fitted)
       }
@@ -67,12 +71,10 @@ function unevenPoints(random: Random): string {
 }
 
 /** `fitted` has the bounds and the interval that the answer must have. Null: the query must fail. Times are in minutes. */
-function randomQuery(random: Random): { text: string; fitted: string | null } {
+function randomQuery(random: Random): { text: string; fitted: string | null; isRepeated: boolean } {
   const interval = random.pick([0, 0, 20, 90, 60, 180, 1440, 1440, 4320, 10_080])
-  const wide = Math.ceil(interval / 60) * 60
   const start = SEAM_MINUTE - 60 * (3 + random.below(400)) + random.pick([0, random.below(60)])
   const end = start + 60 * (2 + random.below(450)) + random.pick([0, random.below(60)])
-  const [from, to] = [start, end].map((minute) => (minute < SEAM_MINUTE ? Math.round(minute / 60) * 60 : minute))
   const isByHost = random.chance(0.7)
   const calls = Array.from({ length: 1 + random.below(2) }, () => {
     const name = random.pick([
@@ -105,6 +107,12 @@ function randomQuery(random: Random): { text: string; fitted: string | null } {
   const fill = interval === 0 ? '' : ` fill(${random.pick(['null', 'none', 'previous', 'linear', '0'])})`
   const tail = isInner ? '' : random.pick(['', '', ' ORDER BY time DESC', ' LIMIT 7 OFFSET 2', ' SLIMIT 1'])
   const tags = random.pick(['', '', " AND host != 'a'"])
+  const isRepeated = interval % 60 !== 0 && calls.some(({ math }) => math !== '')
+  const wide = isRepeated && interval === 90 ? 180 : Math.ceil(interval / 60) * 60
+  const [from, to] = [start, end].map((minute, i) => {
+    const round = isRepeated ? [Math.floor, Math.ceil][i] : Math.round
+    return minute < SEAM_MINUTE ? round(minute / 60) * 60 : minute
+  })
   const print = (first: number, last: number, step: number, unit: string): string => {
     const columns = calls.map(({ name, field, transform, math }, i) => {
       const inner = `${name}(${field})`
@@ -126,7 +134,26 @@ function randomQuery(random: Random): { text: string; fitted: string | null } {
     offset === 10 ||
     (wide !== interval && (isInner || has('count', 'sum', 'spread', 'difference', 'cumulative_sum'))) ||
     (isTotal && Math.max(Math.abs(from - start), Math.abs(to - end)) > length / 100)
-  return { text: print(start, end, interval, ''), fitted: isRefused ? null : print(from, to, wide, `, ${interval}m`) }
+  const fitted = print(from, to, wide, `, ${interval}m`)
+  return {
+    text: print(start, end, interval, ''),
+    // LIMIT counts the repeated rows.
+    fitted: isRefused ? null : isRepeated ? fitted.replace(' LIMIT 7 OFFSET 2', '') : fitted,
+    isRepeated,
+  }
+}
+
+/** Gives each row of the answer the values of the wide bucket around it. */
+function repeatedAsIn(answer: Series[] | undefined, wide: Series[] | undefined): Series[] | undefined {
+  const timeOf = ([time]: unknown[]) => Date.parse(time as string)
+  return answer?.map(({ tags, values }) => {
+    const series = wide!.find((each) => isNear(each.tags, tags))!
+    const latestFirst = series.values.toSorted((a, b) => timeOf(b) - timeOf(a))
+    return {
+      ...series,
+      values: values.map((row) => latestFirst.find((each) => timeOf(each) <= timeOf(row))!.with(0, row[0])),
+    }
+  })
 }
 
 function localMinute(minute: number, zone: string): number {
@@ -134,6 +161,7 @@ function localMinute(minute: number, zone: string): number {
 }
 
 interface Series {
+  readonly tags?: object
   readonly values: readonly unknown[][]
 }
 
