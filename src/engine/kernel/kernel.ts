@@ -86,6 +86,8 @@ export interface Kernel {
     runs: number,
   ): void
   foldRows(kind: number, values: number, size: number, presence: number, totals: number): void
+  gatherRows(values: number, size: number, presence: number, target: number): number
+  compareRows(passing: number, values: number, size: number, count: number, literal: number, target: number): void
   subtractRows(
     times: number,
     values: number,

@@ -168,13 +168,15 @@ export class TableReader implements Scanner {
     const share = this.#parts.options.queryMemory.of(read.signal).open()
     read.releases.push(() => share.release())
     share.take(byteCount)
+    const aggregate = (part: AggregateRequest, ofPart: OpenRead, known: KnownFacts) =>
+      readNarrowed(part, ofPart, (narrowed, ofNarrowed) => this.#aggregate(narrowed, ofNarrowed, known))
     return this.#parts.resultCache.read(request, read, async (part) => {
-      if (part === request) return await this.#aggregate(request, read, { density })
+      if (part === request) return await aggregate(request, read, { density })
       const set = selectSources(read.set.sources, part.range)
       if (set.sources.length === 0) return []
       const groups = await surveyGroups(part.groups, read.context.pause)
       const listed = part.bucketStarts ? { ...part, bucketStarts: startsCovering(part.bucketStarts, part.range) } : part
-      return await this.#aggregate(listed, { ...read, set, groups }, { density, isBesideCached: true })
+      return await aggregate(listed, { ...read, set, groups }, { density, isBesideCached: true })
     })
   }
 
@@ -469,7 +471,7 @@ export class TableReader implements Scanner {
       case 'ends':
         return aggregateEnds(context, set, request)
       case 'kernel':
-        return aggregateInKernel(context, set, request, plan)
+        return aggregateInKernel(context, set, request, plan, this.#parts.options.queryMemory.of(signal))
       case 'sql-aggregate': {
         const staged = await this.#stage(request, read)
         return aggregateBySql(staged.context, staged.set, request, groups, read.coversSeries, signal)

@@ -27,6 +27,10 @@ const PANELS = [
   "SELECT spread(v), first(v) FROM m WHERE host != 'h0' AND $T GROUP BY time(15m, 2m), site fill(previous)",
   "SELECT min(v), sum(n) FROM m WHERE $T GROUP BY time(20m), * fill(none) tz('Europe/Berlin')",
   'SELECT max(v) FROM m WHERE $T GROUP BY time(10m), host ORDER BY time DESC',
+  'SELECT mean(v), count(n) FROM m WHERE v > 30 AND $T GROUP BY time(10m), site',
+  'SELECT mean(v), count(n) FROM m WHERE v > 99 AND $T GROUP BY time(10m), site',
+  'SELECT percentile(v, 10), median(n) FROM m WHERE (v < 60 OR n > 500000000000) AND $T GROUP BY time(10m) fill(none)',
+  'SELECT percentile(v, 10) FROM m WHERE $T GROUP BY time(15m), host fill(none)',
   'SELECT sum(r) FROM (SELECT derivative(max(n), 1s) AS r FROM m WHERE $T GROUP BY time(10m), *) WHERE $T GROUP BY time(10m)',
 ]
 

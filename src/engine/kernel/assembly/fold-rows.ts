@@ -13,14 +13,16 @@ const FIRST: i32 = 5
 const SPREAD: i32 = 7
 
 const TOTAL_BYTES: usize = 24
+/** Eight bytes have so many bits from any bit of the first on. */
+const WINDOW_BITS: i32 = 56
 
 /** The times of the rows that were cut last: their place, or 0 and their equal steps. */
 let rowTimes: usize = 0
 let firstTime: i64 = 0
 let timeStep: i64 = 0
 /** The runs into which they were cut. */
-let runsStart: usize = 0
-let runsEnd: usize = 0
+export let runsStart: usize = 0
+export let runsEnd: usize = 0
 
 /**
  * Cuts ascending times into buckets, for the next calls of `foldRows`. No time is before the first of `starts`. Writes the number and the
@@ -111,16 +113,22 @@ function foldEach<Stored, Wide>(kind: i32, values: usize, presence: usize, total
   for (let run = runsStart, last = runsEnd; run < last; run += 8) {
     const total = totals + (load<i32>(run) as usize) * TOTAL_BYTES
     const end = load<i32>(run, 4)
-    if (presence === 0) {
-      inline.always(fold<Stored, Wide>(kind, values, from, end, total))
-      from = end
-    }
-    while (presence !== 0 && from < end) {
-      let to = from
-      while (to < end && ((load<u8>(presence + ((to >>> 3) as usize)) >>> ((to & 7) as u8)) & 1) === 1) to++
-      if (to === from) to++
-      else fold<Stored, Wide>(kind, values, from, to, total)
-      from = to
+    if (presence === 0) inline.always(fold<Stored, Wide>(kind, values, from, end, total))
+    else foldPresent<Stored, Wide>(kind, values, presence, from, end, total)
+    from = end
+  }
+}
+
+/** Goes through the bitmap in windows, and finds the runs of set bits in each by counting trailing zeros. */
+function foldPresent<Stored, Wide>(kind: i32, values: usize, presence: usize, from: i32, end: i32, total: usize): void {
+  for (; from < end; from += WINDOW_BITS) {
+    const wanted = ((1 as u64) << (min(WINDOW_BITS, end - from) as u64)) - 1
+    let bits = (load<u64>(presence + ((from >>> 3) as usize)) >>> ((from & 7) as u64)) & wanted
+    while (bits !== 0) {
+      // The carry of this sum clears the lowest run, and sets the bit after it.
+      const carried = bits + (bits & -bits)
+      inline.always(fold<Stored, Wide>(kind, values, from + (ctz(bits) as i32), from + (ctz(carried) as i32), total))
+      bits &= carried
     }
   }
 }

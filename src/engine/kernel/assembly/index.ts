@@ -1,6 +1,7 @@
 /** The loops that have to be fast from the first call on. */
 
 export { hashBytes } from './bytes'
+export { compareRows } from './compare-rows'
 export { decodePage } from './decode-page'
 export { deflateBlock } from './deflate'
 export { beginChunk, encodePage } from './encode-chunk'
@@ -8,6 +9,7 @@ export { beginRows, encodeRows, findTile, writeTileBits } from './encode-rows'
 export { fillSteps, findSteps } from './equal-steps'
 export { findRuns } from './find-runs'
 export { findBuckets, findStepBuckets, finishTotals, foldRows, listBuckets } from './fold-rows'
+export { gatherRows } from './gather-rows'
 export { areTemplatesFull, clearTemplates } from './line-templates'
 export { compressBlock, decompressBlock } from './lz4'
 export { findPageRuns, findPageSteps } from './page-runs'

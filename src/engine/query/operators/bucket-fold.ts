@@ -28,6 +28,8 @@ export const FOLDED_FUNCTIONS: readonly PushableFunction[] = [
 export const FOLDED_ROWS_MAX = 8192
 
 const TOTAL_BYTES = 24
+/** Of an entry that `gather` returns. */
+export const ENTRY_BYTES = 12
 /** About a millisecond. */
 const VALUES_PER_STEP = 500_000
 /** Handing a column to the kernel takes as long as adding so many values. */
@@ -102,17 +104,27 @@ export class BucketFold {
     kernel.findStepBuckets(firstNs, stepNs, skippedCount, rowCount, KERNEL_START, this.#buckets.count, this.#free)
   }
 
-  /** Adds the values of these rows to a call. They begin at `from` in a column of the call's type. */
-  add(call: number, column: FoldedColumn, from: number): void {
+  /** From this place on, others may use the kernel's memory between the calls for these rows. */
+  get freeAt(): number {
+    return this.#valuesAt
+  }
+
+  /** Adds the values of these rows to a call. They begin at `from` in a column of the call's type. `mask` has a bit for each row that counts. */
+  add(call: number, column: FoldedColumn, from: number, mask: Uint32Array | null = null): void {
     const { function: name, type } = this.#calls[call]
-    const to = from + this.#rowCount
     const values = column.values as Float64Array
-    const presenceAt = name === 'count' ? this.#valuesAt : placeValues(values, from, to, this.#valuesAt)
-    const presence = sliceValidity(column.validity, from, to)
-    if (presence !== null) placeValues(presence, 0, presence.length, presenceAt)
-    const size = type === 'integer' ? values.BYTES_PER_ELEMENT : 0
-    kernel.foldRows(this.#kinds[call], this.#valuesAt, size, presence === null ? 0 : presenceAt, this.#totalsOf(call))
-    this.#valueCount += this.#rowCount + VALUES_PER_COLUMN
+    const end = name === 'count' ? this.#valuesAt : placeValues(values, from, from + this.#rowCount, this.#valuesAt)
+    const presenceAt = this.#placePresence(column, from, mask, end)
+    kernel.foldRows(this.#kinds[call], this.#valuesAt, sizeOf(type, values), presenceAt, this.#totalsOf(call))
+  }
+
+  /** Like `add`, but returns the values with their buckets; see gather-rows.ts. The result is a view of the kernel's memory. */
+  gather(type: ColumnType, column: FoldedColumn, from: number, mask: Uint32Array | null): Int32Array {
+    const values = column.values as Float64Array
+    const entriesAt = placeValues(values, from, from + this.#rowCount, this.#valuesAt)
+    const presenceAt = this.#placePresence(column, from, mask, placeAfter(entriesAt, this.#rowCount * ENTRY_BYTES))
+    const end = kernel.gatherRows(this.#valuesAt, sizeOf(type, values), presenceAt, entriesAt)
+    return kernelWords().subarray(entriesAt / 4, end / 4)
   }
 
   /** Ends the group. Returns its buckets in which any call has a value, or null when there is none. */
@@ -156,6 +168,16 @@ export class BucketFold {
     this.#valueCount += VALUES_PER_COLUMN
   }
 
+  /** Returns the place of the bitmap, or 0 if all rows count. */
+  #placePresence({ validity }: FoldedColumn, from: number, mask: Uint32Array | null, at: number): number {
+    this.#valueCount += this.#rowCount + VALUES_PER_COLUMN
+    const present = sliceValidity(validity, from, from + this.#rowCount)
+    const bits = present && mask ? present.map((word, i) => word & mask[i]) : (present ?? mask)
+    if (bits === null) return 0
+    placeValues(bits, 0, bits.length, at)
+    return at
+  }
+
   #finish(call: number, rowCount: number, valuesAt: number, presenceAt: number): Column {
     const { function: name, type: inputType } = this.#calls[call]
     const [kind, totals] = [this.#kinds[call], this.#totalsOf(call)]
@@ -175,6 +197,10 @@ export class BucketFold {
     }
     return this.#listed.starts
   }
+}
+
+function sizeOf(type: ColumnType, values: Float64Array): number {
+  return type === 'integer' ? values.BYTES_PER_ELEMENT : 0
 }
 
 function isAt(numbers: Int32Array, words: Int32Array, at: number, count: number): boolean {

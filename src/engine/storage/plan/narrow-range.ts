@@ -5,27 +5,23 @@
  * may each have one field of a point. But a value that passes a comparison is in some block, whichever source wins.
  */
 
+import type { FieldType } from '../../domain/field-type.js'
 import { intersection, intersects, rangeAround, type TimeRange, type TimeSpan } from '../../domain/time-range.js'
-import type { BinaryOperator, Expr } from '../../influxql/ast.js'
+import type { Expr } from '../../influxql/ast.js'
 import { operandsOf } from '../../influxql/logic-chain.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { TIME_COLUMN } from '../../parquet/name-columns.js'
-import { referredField, type ScanField, type ScanRequest } from '../../query/scan.js'
+import type { ScanRequest } from '../../query/scan.js'
 import { isCold } from '../../registry/file-entry.js'
 import type { BlockContext } from '../blocks/lookup-batch.js'
 import { type SourceSet, spanOf, storedFieldsOf } from '../source-set.js'
 import { neverHolds } from './never-holds.js'
+import { COMPARISONS_MAX, type Comparison, readComparison } from './read-comparisons.js'
 
 /** Whether a value from `min` to `max` may pass. */
 type BoundsTest = (min: number, max: number, literal: number) => boolean
 
-interface Comparison {
-  readonly field: ScanField
-  readonly mayPass: BoundsTest
-  readonly literal: number
-}
-
-const TESTS: Partial<Record<BinaryOperator, BoundsTest>> = {
+const TESTS: Record<Comparison['op'], BoundsTest> = {
   '=': (min, max, literal) => min <= literal && literal <= max,
   '!=': (min, max, literal) => min !== literal || max !== literal,
   '<': (min, _, literal) => min < literal,
@@ -33,8 +29,6 @@ const TESTS: Partial<Record<BinaryOperator, BoundsTest>> = {
   '>': (_, max, literal) => max > literal,
   '>=': (_, max, literal) => max >= literal,
 }
-/** Each comparison goes through all blocks, so a longer chain is not worth it. */
-const OPERANDS_MAX = 16
 const BITS = new BigInt64Array(1)
 const FLOAT = new Float64Array(BITS.buffer)
 
@@ -49,43 +43,30 @@ export async function narrowRange(
   if (filter.kind !== 'binary' || (filter.op !== 'AND' && filter.op !== 'OR')) {
     if (neverHolds(filter, request.fields)) return null
     const comparison = readComparison(filter, request.fields)
-    return comparison === null ? request.range : await findTimes(context, set, request.range, comparison)
+    return comparison === null ? request.range : await findTimes(context, set, request, comparison)
   }
   const operands = operandsOf(filter, filter.op)
-  if (operands.length > OPERANDS_MAX) return request.range
+  if (operands.length > COMPARISONS_MAX) return request.range
   const ranges: (TimeRange | null)[] = []
   for (const operand of operands) ranges.push(await narrowRange(context, set, request, operand))
   return ranges.reduce(filter.op === 'AND' ? both : either)
-}
-
-function readComparison(expr: Expr, fields: readonly ScanField[]): Comparison | null {
-  if (expr.kind !== 'binary') return null
-  const { op, lhs, rhs } = expr
-  const mayPass = TESTS[op]
-  if (mayPass === undefined || lhs.kind !== 'varref' || (rhs.kind !== 'number' && rhs.kind !== 'integer')) return null
-  const field: ScanField | undefined = fields[referredField(fields, lhs)]
-  if (field?.type !== 'float' && field?.type !== 'integer') return null
-  const literal = Number(rhs.value)
-  const isCast = lhs.type !== null && lhs.type !== 'field' && lhs.type !== field.type
-  // Below 2^53, rounding cannot move an integer past the literal.
-  return !isCast && Math.abs(literal) < Number.MAX_SAFE_INTEGER ? { field, mayPass, literal } : null
 }
 
 /** Memtables have no statistics, and the footer of a cold file would cost a round trip. */
 async function findTimes(
   { reader, pause }: BlockContext,
   { sources }: SourceSet,
-  range: TimeRange,
+  { range, fields }: ScanRequest,
   comparison: Comparison,
 ): Promise<TimeRange | null> {
-  const { name, type } = comparison.field
+  const { name, type } = fields[comparison.field]
   let found: TimeRange | null = null
   for (const source of sources) {
     const own = both(range, rangeOf(spanOf(source)))
     for (const stored of storedFieldsOf(source)) {
       if (stored.name !== name) continue
       const hasStatistics = source.kind === 'file' && !isCold(source.file) && 'column' in stored && stored.type === type
-      const times = hasStatistics ? timesInFile(await reader.layout(source.file), stored.column, own, comparison) : own
+      const times = hasStatistics ? timesInFile(await reader.layout(source.file), stored, own, comparison) : own
       found = either(found, times)
     }
     await pause()
@@ -95,19 +76,19 @@ async function findTimes(
 
 function timesInFile(
   layout: FileLayout,
-  column: string,
+  { column, type }: { readonly column: string; readonly type: FieldType },
   range: TimeRange | null,
-  { field, mayPass, literal }: Comparison,
+  { op, literal }: Comparison,
 ): TimeRange | null {
   const values = layout.column(column).bounds
   const times = layout.column(TIME_COLUMN).bounds
   if (values === null || times === null) return range
-  const decode = field.type === 'float' ? floatOf : Number
+  const decode = type === 'float' ? floatOf : Number
   let found: TimeRange | null = null
   for (let block = 0; block < times.min.length; block++) {
     const [min, max] = [decode(values.min[block]), decode(values.max[block])]
     // A bound that is NaN says nothing.
-    if (min <= max && !mayPass(min, max, literal)) continue
+    if (min <= max && !TESTS[op](min, max, literal)) continue
     found = either(found, both(range, rangeOf({ minNs: times.min[block], maxNs: times.max[block] })))
   }
   return found

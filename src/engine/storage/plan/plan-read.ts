@@ -9,10 +9,12 @@ import { floorToInterval, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/
 import { type Buckets, FOLDED_FUNCTIONS } from '../../query/operators/bucket-fold.js'
 import { type FixedWindow, isCalendar } from '../../query/operators/window.js'
 import type { AggregateCall, AggregateRequest, Peak, ScanRequest } from '../../query/scan.js'
+import { GATHERED_BYTES_MAX, GATHERED_FUNCTIONS } from '../blocks/gathered-values.js'
 import { CELL_BYTES } from '../blocks/sparse/call-totals.js'
 import { wantsOnlyEnds } from '../search-spans.js'
 import { isPushable } from '../sql/aggregate-by-sql.js'
 import type { BlockEstimate } from './estimate-blocks.js'
+import { type Comparisons, readComparisons } from './read-comparisons.js'
 import type { GroupSurvey, MemoryFacts, SourceFacts } from './read-facts.js'
 import type { ReadLimits } from './read-limits.js'
 
@@ -43,6 +45,7 @@ export interface BlocksPlan {
 export interface KernelPlan {
   readonly kind: 'kernel'
   readonly buckets: Buckets
+  readonly condition: Comparisons | null
   /** The blocks do not fit into the cache. So the read takes the pages of each series, and decodes each row once. */
   readonly isStreamed: boolean
 }
@@ -149,7 +152,8 @@ export function planAggregate(request: AggregateRequest, facts: ReadFacts, limit
   const objection = objectToCalls(request, facts, limits) ?? objectToKernel(request, buckets, facts, limits)
   if (objection !== null) return { kind: 'sql-aggregate', reason: objection }
   const isStreamed = (facts.blocks?.byteCount ?? 0) > facts.memory.cacheBytes
-  return { kind: 'kernel', buckets, isStreamed, reason: 'the functions are simple' }
+  const condition = facts.groups.filter ? readComparisons(facts.groups.filter, request.fields) : null
+  return { kind: 'kernel', buckets, condition, isStreamed, reason: 'the functions are simple' }
 }
 
 /** Returns the bytes of the request's results if they are worth an entry of the result cache, and fit into memory. Otherwise null. */
@@ -297,13 +301,14 @@ function addsBackwards({ fields, isDescending }: AggregateRequest, { field, func
 
 function objectToCalls(request: AggregateRequest, { groups }: ReadFacts, limits: ReadLimits): Objection {
   const { calls, fields, needsTimes } = request
-  if (groups.filter !== null) return 'there is a condition on fields'
+  if (groups.filter === undefined || (groups.filter !== null && readComparisons(groups.filter, fields) === null))
+    return 'the condition on fields does more than compare numbers'
   if (needsTimes) return 'the result has the time of the selected point'
   if (calls.length > limits.kernelCallsMax) return 'there are many calls'
   for (const call of calls) {
     const { field, function: name } = call
     const { type } = fields[field]
-    if (!FOLDED_FUNCTIONS.includes(name)) return `only DuckDB computes ${name}`
+    if (!FOLDED_FUNCTIONS.includes(name) && !GATHERED_FUNCTIONS.includes(name)) return `only DuckDB computes ${name}`
     if (name !== 'count' && type !== 'integer' && type !== 'float') return `only DuckDB aggregates ${type} values`
     if (addsBackwards(request, call)) return 'floats are added backwards'
   }
@@ -319,6 +324,14 @@ function objectToKernel(request: AggregateRequest, buckets: Buckets, facts: Read
   if (request.window !== null && buckets.baseNs <= TIMESTAMP_NS_MIN) return 'the first bucket begins before all times'
   if (blocks !== null && blocks.blockStringBytesMax > limits.kernelStringBytesMax) return 'the strings are long'
   if (facts.isBesideCached) return null
+  const gathered = request.calls.filter((call) => GATHERED_FUNCTIONS.includes(call.function))
+  // One series may have nearly all rows of its measurement.
+  const gatheredCount = (new Set(gathered.map(({ field }) => field)).size * sources.rowCount) / sources.share
+  if (gathered.length > 0 && gatheredCount * GATHERED_BYTES_MAX > memory.freeBytes)
+    return 'the values of a group may not fit into memory'
+  // The operators merge the series by time, and so give InfluxDB's last digits.
+  if (sources.rowCount < limits.fewRows && gathered.some((call) => call.function === 'stddev'))
+    return 'a standard deviation has few rows'
   if (hasManyLookups(limits.fewLookups, facts, limits) && !canLocate(facts, limits))
     return 'there are many series or files'
   // The result cache has no totals. DuckDB keeps its copy of a memtable, but needs much memory for repeated points.

@@ -15,6 +15,7 @@ import type { AggregateRequest, GroupAggregates } from '../../query/scan.js'
 import type { ColumnCache } from '../blocks/column-cache.js'
 import type { CacheEntry } from '../blocks/newest-entries.js'
 import type { OpenRead, Results } from '../open-read.js'
+import { readComparisons } from '../plan/read-comparisons.js'
 import { clipToSources } from '../source-set.js'
 import { compareSources, type SeenSource, seeSource } from './compare-sources.js'
 import { type GroupIds, listGroupIds, matchGroups } from './group-ids.js'
@@ -55,7 +56,7 @@ export class ResultCache {
     this.#cache = cache
   }
 
-  /** The request has a window, no filter, and calls whose results are floats or integers. */
+  /** The request has a window, at most one filter that `readComparisons` takes, and calls whose results are floats or integers. */
   async *read(request: AggregateRequest, open: OpenRead, read: ReadAggregates): AsyncGenerator<GroupAggregates> {
     const { set, groups, context } = open
     const window = request.window!
@@ -114,7 +115,9 @@ function keyOf(request: AggregateRequest, range: TimeRange, { halves, minHash }:
   const window = request.window!
   const buckets = `${printLength(window)} ${window.offsetNs} ${window.zoneOffset && identityOf(window.zoneOffset)}`
   const sizes = [groups.length, halves.length, Number(lengthOf(range))].map((size) => Math.round(Math.log2(size)))
-  const what = JSON.stringify([tableKey(table), fields, calls, isDescending, isForecast])
+  const { filter } = groups[0].parts[0]
+  const condition = filter && readComparisons(filter, fields)
+  const what = JSON.stringify([tableKey(table), fields, calls, condition, isDescending, isForecast])
   return `${OWNER.id}/${what} ${buckets} ${minHash} ${sizes}`
 }
 

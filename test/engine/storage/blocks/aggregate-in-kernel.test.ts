@@ -2,14 +2,16 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type Column, isValid, setValid } from '../../../../src/engine/domain/columns/column.js'
 import { ALL_TIME } from '../../../../src/engine/domain/time-range.js'
+import { MemoryBudget } from '../../../../src/engine/domain/work/memory-budget.js'
 import { finish } from '../../../../src/engine/domain/work/steps.js'
 import { kernelBytes } from '../../../../src/engine/kernel/kernel.js'
-import { BucketFold, type Buckets, FOLDED_FUNCTIONS } from '../../../../src/engine/query/operators/bucket-fold.js'
+import { type Buckets, FOLDED_FUNCTIONS } from '../../../../src/engine/query/operators/bucket-fold.js'
 import type { AggregateRequest, GroupAggregates } from '../../../../src/engine/query/scan.js'
-import { foldMembers } from '../../../../src/engine/storage/blocks/aggregate-in-kernel.js'
+import { GroupFolder } from '../../../../src/engine/storage/blocks/aggregate-in-kernel.js'
 import { blockTimesOf } from '../../../../src/engine/storage/blocks/block-times.js'
 import { compactColumn } from '../../../../src/engine/storage/blocks/compact-column.js'
 import type { RowSlice } from '../../../../src/engine/storage/blocks/row-slice.js'
+import type { Comparisons } from '../../../../src/engine/storage/plan/read-comparisons.js'
 
 const REQUEST: AggregateRequest = {
   table: { database: 'db', retentionPolicy: 'autogen', measurement: 'm' },
@@ -37,9 +39,14 @@ function sliceOf(values: readonly (bigint | null)[]): RowSlice {
   return { times, columns: [compactColumn(column)], from: 1, to: values.length }
 }
 
-function foldSlices(slices: readonly RowSlice[], buckets: Buckets) {
-  const calls = FOLDED_FUNCTIONS.map((name) => ({ function: name, type: 'integer' as const }))
-  return foldMembers(new BucketFold(calls, buckets), [{ group: 0, slices, isLast: true }], REQUEST)
+function foldSlices(
+  slices: readonly RowSlice[],
+  buckets: Buckets,
+  request = REQUEST,
+  condition: Comparisons | null = null,
+) {
+  const memory = new MemoryBudget(2 ** 30).open()
+  return new GroupFolder(request, buckets, condition, memory).foldMembers([{ group: 0, slices, isLast: true }])
 }
 
 function rowsOf([aggregates]: readonly GroupAggregates[]): unknown[][] {
@@ -108,4 +115,48 @@ test('times in equal steps get the same buckets as listed times, also at the end
     check,
   )
   await fc.assert(property, { seed: 1, numRuns: 500 })
+})
+
+test('a condition counts the rows that pass, for ranks too, and a missing value passes no comparison', async () => {
+  const tests = {
+    '=': (a: bigint, b: bigint) => a === b,
+    '!=': (a: bigint, b: bigint) => a !== b,
+    '<': (a: bigint, b: bigint) => a < b,
+    '<=': (a: bigint, b: bigint) => a <= b,
+    '>': (a: bigint, b: bigint) => a > b,
+    '>=': (a: bigint, b: bigint) => a >= b,
+  }
+  const series = fc.constantFrom(2n, 15n, 31n, 52n, 54n, 63n).chain((bits) => {
+    const value = fc.oneof(fc.bigInt(-3n, 3n), fc.bigInt(-(2n ** bits), 2n ** bits - 1n))
+    return fc.array(fc.option(value), { minLength: 2, maxLength: 300, size: 'max' })
+  })
+  const comparison = fc.record({
+    op: fc.constantFrom(...(Object.keys(tests) as (keyof typeof tests)[])),
+    field: fc.constant(0),
+    literal: fc.integer({ min: -3, max: 3 }),
+  })
+  const condition = fc.record({
+    op: fc.constantFrom('AND', 'OR'),
+    operands: fc.array(comparison, { minLength: 1, maxLength: 3 }),
+  })
+  const property = fc.property(fc.array(series, { maxLength: 4 }), condition, fc.nat(100), (all, given, percent) => {
+    const passes = (value: bigint) =>
+      given.operands[given.op === 'AND' ? 'every' : 'some'](({ op, literal }) => tests[op](value, BigInt(literal)))
+    const expected = [0, 1].flatMap((bucket) => {
+      const sorted = all
+        .flatMap((values) => values.slice(Math.max(1, 150 * bucket), 150 * bucket + 150))
+        .filter((value) => value !== null && passes(value))
+        .sort((a, b) => (a! < b! ? -1 : 1)) as bigint[]
+      if (sorted.length === 0) return []
+      const [low, high] = [sorted[(sorted.length - 1) >>> 1], sorted[sorted.length >>> 1]]
+      const percentile = sorted[Math.floor((sorted.length * percent) / 100 + 0.5) - 1] ?? null
+      const median = Number(low) + Number(high - low) / 2
+      return [[BigInt(150 * bucket - 20), BigInt(sorted.length), sorted.at(-1), median, percentile]]
+    })
+    const names = ['count', 'max', 'median', 'percentile'] as const
+    const request = { ...REQUEST, calls: names.map((name) => ({ function: name, field: 0, argument: percent })) }
+    const buckets = { baseNs: -20n, intervalNs: 150n, count: 2 }
+    expect(rowsOf(finish(foldSlices(all.map(sliceOf), buckets, request, given)))).toEqual(expected)
+  })
+  await fc.assert(property, { seed: 1, numRuns: 300 })
 })

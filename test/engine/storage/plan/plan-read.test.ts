@@ -14,6 +14,12 @@ import { BY_SQL, openTestEngine, type TestEngine } from '../../open-test-engine.
 const MIB = 2 ** 20
 const RANGE = { startNs: 0n, endNs: 1000n }
 const FILTER = { kind: 'boolean', value: true } as never
+const ABOVE_ZERO = {
+  kind: 'binary',
+  op: '>',
+  lhs: { kind: 'varref', name: 'v', type: null },
+  rhs: { kind: 'integer', value: 0n },
+} as const
 
 interface Changes {
   readonly request?: Partial<AggregateRequest>
@@ -128,8 +134,16 @@ test.each<[string, Changes, string]>([
     'kernel',
   ],
   ['a first in a large memtable', { request: { calls: callsOf('first') }, sources: { copiedRowCount: 1e6 } }, 'ends'],
-  ['a median', { request: { calls: callsOf('median') } }, 'sql-aggregate'],
-  ['a median of few rows', { request: { calls: callsOf('median') }, sources: { rowCount: 5000 } }, 'operators'],
+  ['a median', { request: { calls: callsOf('median') } }, 'kernel'],
+  [
+    'a median whose values may not fit into memory',
+    { request: { calls: callsOf('median') }, memory: { freeBytes: 64 * MIB } },
+    'sql-aggregate',
+  ],
+  ['a standard deviation', { request: { calls: callsOf('stddev') } }, 'kernel'],
+  ['one of few rows', { request: { calls: callsOf('stddev') }, sources: { rowCount: 5000 } }, 'operators'],
+  ['a comparison of numbers', { groups: { filter: ABOVE_ZERO } }, 'kernel'],
+  ['another condition', { groups: { filter: FILTER } }, 'sql-aggregate'],
   [
     'a percentile that DuckDB has no memory for',
     { request: { calls: callsOf('percentile') }, sources: { rowCount: 1e7 } },

@@ -79,6 +79,12 @@ export abstract class CollectingReducer implements BucketReducer {
   }
 }
 
+/** The nearest rank, from 0. Null when none of the values has it. */
+export function percentileRank(count: number, percent: number): number | null {
+  const rank = Math.floor((count * percent) / 100 + 0.5) - 1
+  return rank < 0 || rank >= count ? null : rank
+}
+
 /** Up to this many values, a second array costs more than it saves. */
 const COMPARED_VALUES_MAX = 32
 
@@ -88,9 +94,9 @@ export class PercentileReducer extends CollectingReducer {
 
   protected override *arrange(): Steps<void> {
     const count = this.values.length
-    const rank = Math.floor((count * this.spec.argument) / 100 + 0.5) - 1
+    const rank = percentileRank(count, this.spec.argument)
     this.#chosen = null
-    if (rank < 0 || rank >= count) return
+    if (rank === null) return
     const ties = count > COMPARED_VALUES_MAX ? yield* findTies(this.values, rank) : null
     this.#chosen = (yield* this.byValue(ties?.positions))[rank - (ties?.firstRank ?? 0)]
   }

@@ -111,8 +111,10 @@ function* sort(pieces: readonly Column[], count: number): Steps<Numbers> {
 function middleOf(sorted: Numbers): number {
   const middle = sorted.length >>> 1
   const high = sorted[middle]
-  if (sorted.length % 2 === 1) return Number(high)
-  const low = sorted[middle - 1]
+  return sorted.length % 2 === 1 ? Number(high) : meanOfMiddles(sorted[middle - 1], high)
+}
+
+export function meanOfMiddles(low: number | bigint, high: number | bigint): number {
   return Number(low) + Number(difference(high, low)) / 2
 }
 
