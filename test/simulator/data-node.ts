@@ -329,7 +329,7 @@ export class DataNode {
       isLeader: { get: () => member.isLeader },
       voters: { get: () => member.voters },
     })
-    const catalog = makeCatalog(state, rows)
+    const catalog = makeCatalog(state, rows, () => {})
     const repairs = repairPieceSize === undefined ? null : startRepairs({ state, catalog, changes, rows, path })
     setInterval(() => {
       flusher.flushIfDue()

@@ -79,6 +79,7 @@ function targetOf(client: HttpClient): Target {
     write: (call) => client.write(call),
     readColumns: (call) => client.readColumns(call),
     writeColumns: (call) => client.writeColumns(call),
+    beginMaintenance: () => client.beginMaintenance(),
     flush: () => client.flush(),
     close: () => client.close(),
   }
