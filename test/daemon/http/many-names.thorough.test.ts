@@ -16,8 +16,8 @@ import { openTestEngine } from '../../engine/open-test-engine.js'
 import { runHere } from '../../support/run-here.js'
 import { openServerFor } from './open-test-server.js'
 
-const REFUSAL = 'too many new names: a request may add 10000 measurements and 65536 tag keys'
-const COUNT = 10_500
+const REFUSAL = 'too many new names: a request may add 5000 measurements and 65536 tag keys'
+const COUNT = 5500
 
 const linesOf = (count: number, line: (i: number) => string) =>
   Array.from({ length: count }, (_, i) => `${line(i)}\n`).join('')
@@ -41,11 +41,11 @@ test('lines beyond the limit are refused, and those with known names are stored'
   await post('known,host=a v=1 1')
   const answer = await post(`${MEASUREMENTS}\todd v=1 1\nknown,host=b v=1 1\nrequest_1,host=a ms=1 1`)
   expect(answer).toContain(
-    `400 {"error":"partial write: unable to parse 'request_10000 ms=1 1700000000000000000': ${REFUSAL}`,
+    `400 {"error":"partial write: unable to parse 'request_5000 ms=1 1700000000000000000': ${REFUSAL}`,
   )
   expect(answer.split(REFUSAL)).toHaveLength(502)
-  expect([index().measurementCount, index().count]).toEqual([10_001, 10_003])
-  expect(db.engine.catalog.seriesTable('db').count).toBe(10_003)
+  expect([index().measurementCount, index().count]).toEqual([5001, 5003])
+  expect(db.engine.catalog.seriesTable('db').count).toBe(5003)
   expect(await post(MEASUREMENTS)).toBe('204')
 })
 
@@ -54,7 +54,7 @@ test('tag keys have a limit too, and MessagePack is refused whole', async () => 
   expect((await post(TAG_KEYS)).split(REFUSAL)).toHaveLength(46)
   expect(index().tagKeys('m')).toHaveLength(65_500)
   const points = Array.from({ length: COUNT }, (_, i) => ({ measurement: `m${i}`, fields: { v: 1.5 } }))
-  expect(await post(encode(points), { 'Content-Type': 'application/msgpack' })).toContain(`point 10000: ${REFUSAL}`)
+  expect(await post(encode(points), { 'Content-Type': 'application/msgpack' })).toContain(`point 5000: ${REFUSAL}`)
   expect(index().measurementCount).toBe(1)
 })
 

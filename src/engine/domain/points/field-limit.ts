@@ -44,5 +44,5 @@ export const TAG_COUNT_MAX = 2 ** 16
 export const TOO_MANY_TAGS = `max key length exceeded: more than ${TAG_COUNT_MAX} tags`
 
 /** What one request may add to a database. A tag key counts once for each measurement. See `NameLimit`. */
-export const NEW_NAMES_MAX = { measurements: 10_000, tagKeys: 2 ** 16 } as const
+export const NEW_NAMES_MAX = { measurements: 5000, tagKeys: 2 ** 16 } as const
 export const TOO_MANY_NAMES = `too many new names: a request may add ${NEW_NAMES_MAX.measurements} measurements and ${NEW_NAMES_MAX.tagKeys} tag keys`
