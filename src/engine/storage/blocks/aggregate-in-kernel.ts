@@ -3,7 +3,7 @@
  * of series as it arrives, so its memory does not grow with a group. Only ranks and `stddev` keep the values of a group.
  */
 
-import type { MemoryShare, QueryMemory } from '../../domain/work/memory-budget.js'
+import type { QueryMemory } from '../../domain/work/memory-budget.js'
 import { finishWith, type Steps } from '../../domain/work/steps.js'
 import { countValid } from '../../query/operators/accumulate.js'
 import { BucketFold, type Buckets, FOLDED_ROWS_MAX, type FoldedCall } from '../../query/operators/bucket-fold.js'
@@ -13,7 +13,7 @@ import { type Comparisons, comparesField } from '../plan/read-comparisons.js'
 import type { SourceSet } from '../source-set.js'
 import { placeTimes, runOf } from './block-times.js'
 import { castRows } from './compact-column.js'
-import { GATHERED_FUNCTIONS, GatheredValues, withoutEmptyBuckets } from './gathered-values.js'
+import { GATHERED_FUNCTIONS, GatheredValues, type TakeMemory, withoutEmptyBuckets } from './gathered-values.js'
 import type { BlockContext } from './lookup-batch.js'
 import { maskRows } from './mask-rows.js'
 import type { RowSlice } from './row-slice.js'
@@ -31,7 +31,7 @@ export async function* aggregateInKernel(
   given: BlockContext,
   set: SourceSet,
   request: AggregateRequest,
-  { buckets, condition, isStreamed }: KernelPlan,
+  { buckets, condition, reservedBytes, isStreamed }: KernelPlan,
   memory: QueryMemory,
 ): AsyncGenerator<GroupAggregates> {
   const context = isStreamed ? { ...given, ...STREAMED } : given
@@ -44,9 +44,12 @@ export async function* aggregateInKernel(
     values: fields.map(({ type }, field) => (needsValues(field) ? null : type)),
   })
   const share = memory.open()
-  const folder = new GroupFolder(request, buckets, condition, share)
+  let usedBytes = 0
+  const takeMemory = (byteCount: number) => share.hold(Math.max(reservedBytes, (usedBytes += byteCount)))
+  const folder = new GroupFolder(request, buckets, condition, takeMemory)
   const memberCountMax = Math.ceil(RESULT_VALUES_MAX / (buckets.count * calls.length))
   try {
+    share.take(reservedBytes)
     for await (const batch of reader.readGroups()) {
       for (let from = 0; from < batch.length; await context.pause()) {
         const members = batch.slice(from, (from += memberCountMax))
@@ -67,7 +70,7 @@ export class GroupFolder {
   readonly #gathered: readonly { field: number; calls: readonly number[]; values: GatheredValues }[]
   readonly #times: null[]
 
-  constructor(request: AggregateRequest, buckets: Buckets, condition: Comparisons | null, memory: MemoryShare) {
+  constructor(request: AggregateRequest, buckets: Buckets, condition: Comparisons | null, takeMemory: TakeMemory) {
     const { calls, fields } = request
     const isGathered = (call: number) => GATHERED_FUNCTIONS.includes(calls[call].function)
     const folded = calls.map(
@@ -78,7 +81,7 @@ export class GroupFolder {
     this.#condition = condition
     this.#fold = new BucketFold(folded, buckets)
     this.#gathered = Array.from(byField, ([field, own]) => {
-      const values = new GatheredValues(fields[field].type as 'float' | 'integer', buckets.count, memory)
+      const values = new GatheredValues(fields[field].type as 'float' | 'integer', buckets.count, takeMemory)
       return { field, calls: own, values }
     })
     this.#times = calls.map(() => null)

@@ -6,7 +6,6 @@
 import { partition } from 'es-toolkit'
 import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import { pooledValues } from '../../domain/columns/pooled-values.js'
-import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import { selectInSteps } from '../../domain/work/select-in-steps.js'
 import { sortInSteps } from '../../domain/work/sort-in-steps.js'
 import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
@@ -26,26 +25,29 @@ const VALUE_BYTES = ENTRY_BYTES + 8
 export const GATHERED_BYTES_MAX = 3 * VALUE_BYTES
 const VALUES_PER_STEP = 8 * PIECE_ROWS
 
+/** Throws `limit-exceeded`. */
+export type TakeMemory = (byteCount: number) => void
+
 type Numbers = Float64Array | BigInt64Array
 
 /** The values of one field in the open group. */
 export class GatheredValues {
   readonly #type: 'float' | 'integer'
   readonly #bucketCount: number
-  readonly #memory: MemoryShare
+  readonly #takeMemory: TakeMemory
   #entries = new Int32Array(0)
   #end = 0
 
-  constructor(type: 'float' | 'integer', bucketCount: number, memory: MemoryShare) {
+  constructor(type: 'float' | 'integer', bucketCount: number, takeMemory: TakeMemory) {
     this.#type = type
     this.#bucketCount = bucketCount
-    this.#memory = memory
+    this.#takeMemory = takeMemory
   }
 
   add(entries: Int32Array): void {
     const end = this.#end + entries.length
     if (end > this.#entries.length) {
-      this.#memory.take(((2 * end - this.#entries.length) / ENTRY_WORDS) * VALUE_BYTES)
+      this.#takeMemory(((2 * end - this.#entries.length) / ENTRY_WORDS) * VALUE_BYTES)
       const grown = new Int32Array(2 * end)
       grown.set(this.#entries)
       this.#entries = grown

@@ -8,7 +8,7 @@
 import { floorToInterval, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import { type Buckets, FOLDED_FUNCTIONS } from '../../query/operators/bucket-fold.js'
 import { type FixedWindow, isCalendar } from '../../query/operators/window.js'
-import type { AggregateCall, AggregateRequest, Peak, ScanRequest } from '../../query/scan.js'
+import type { AggregateCall, AggregateRequest, Peak, PushableFunction, ScanRequest } from '../../query/scan.js'
 import { GATHERED_BYTES_MAX, GATHERED_FUNCTIONS } from '../blocks/gathered-values.js'
 import { CELL_BYTES } from '../blocks/sparse/call-totals.js'
 import { wantsOnlyEnds } from '../search-spans.js'
@@ -46,6 +46,8 @@ export interface KernelPlan {
   readonly kind: 'kernel'
   readonly buckets: Buckets
   readonly condition: Comparisons | null
+  /** The read takes this much of the memory that queries share at once, so that the plans of its neighbours see it. */
+  readonly reservedBytes: number
   /** The blocks do not fit into the cache. So the read takes the pages of each series, and decodes each row once. */
   readonly isStreamed: boolean
 }
@@ -153,7 +155,8 @@ export function planAggregate(request: AggregateRequest, facts: ReadFacts, limit
   if (objection !== null) return { kind: 'sql-aggregate', reason: objection }
   const isStreamed = (facts.blocks?.byteCount ?? 0) > facts.memory.cacheBytes
   const condition = facts.groups.filter ? readComparisons(facts.groups.filter, request.fields) : null
-  return { kind: 'kernel', buckets, condition, isStreamed, reason: 'the functions are simple' }
+  const reservedBytes = facts.isBesideCached ? 0 : gatheredBytesOf(request, facts)
+  return { kind: 'kernel', buckets, condition, reservedBytes, isStreamed, reason: 'the functions are simple' }
 }
 
 /** Returns the bytes of the request's results if they are worth an entry of the result cache, and fit into memory. Otherwise null. */
@@ -171,14 +174,16 @@ export function planCaching(request: AggregateRequest, facts: ReadFacts, limits:
 /** Whether storage should compute the aggregates. If not, it returns rows, and the operators compute them one group at a time. */
 export function isWorthAggregating(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): boolean {
   if (!isPushable(request, facts.groups)) return false
+  const { rowCount } = facts.sources
+  const rowBytes =
+    countFields(request, ['percentile']) * limits.sqlPercentileRowBytes +
+    countFields(request, ['median']) * limits.sqlMedianRowBytes
+  // The footers or other queries can still send the read from the kernel to DuckDB.
+  if (rowCount * rowBytes > facts.memory.sqlBytes) return false
   if (planAggregate(request, facts, limits).kind !== 'sql-aggregate') return true
   // DuckDB plans a long list of buckets slowly.
   if (request.bucketStarts !== undefined && !isCalendar(request.window)) return false
-  const { rowCount } = facts.sources
-  const fieldsOf = (name: string): number =>
-    new Set(request.calls.filter((call) => call.function === name).map(({ field }) => field)).size
-  const rowBytes = fieldsOf('percentile') * limits.sqlPercentileRowBytes + fieldsOf('median') * limits.sqlMedianRowBytes
-  return rowCount >= limits.fewRows && rowCount * rowBytes <= facts.memory.sqlBytes
+  return rowCount >= limits.fewRows
 }
 
 /**
@@ -324,13 +329,10 @@ function objectToKernel(request: AggregateRequest, buckets: Buckets, facts: Read
   if (request.window !== null && buckets.baseNs <= TIMESTAMP_NS_MIN) return 'the first bucket begins before all times'
   if (blocks !== null && blocks.blockStringBytesMax > limits.kernelStringBytesMax) return 'the strings are long'
   if (facts.isBesideCached) return null
-  const gathered = request.calls.filter((call) => GATHERED_FUNCTIONS.includes(call.function))
-  // One series may have nearly all rows of its measurement.
-  const gatheredCount = (new Set(gathered.map(({ field }) => field)).size * sources.rowCount) / sources.share
-  if (gathered.length > 0 && gatheredCount * GATHERED_BYTES_MAX > memory.freeBytes)
+  if (gatheredBytesOf(request, facts) > Math.max(0, memory.freeBytes))
     return 'the values of a group may not fit into memory'
   // The operators merge the series by time, and so give InfluxDB's last digits.
-  if (sources.rowCount < limits.fewRows && gathered.some((call) => call.function === 'stddev'))
+  if (sources.rowCount < limits.fewRows && countFields(request, ['stddev']) > 0)
     return 'a standard deviation has few rows'
   if (hasManyLookups(limits.fewLookups, facts, limits) && !canLocate(facts, limits))
     return 'there are many series or files'
@@ -340,6 +342,17 @@ function objectToKernel(request: AggregateRequest, buckets: Buckets, facts: Read
   if (sources.copiedRowCount >= limits.kernelCopiedRowsMax * groups.seriesCount)
     return 'many rows of one series are in memory, or may repeat a point'
   return decodesTooOften(memory.cacheBytes, facts, limits) ? MANY_DECODES : null
+}
+
+/** One series may have nearly all rows of its measurement. */
+function gatheredBytesOf(request: AggregateRequest, { sources }: ReadFacts): number {
+  const rowCount = sources.share === 0 ? 0 : Math.ceil(sources.rowCount / sources.share)
+  return countFields(request, GATHERED_FUNCTIONS) * GATHERED_BYTES_MAX * rowCount
+}
+
+/** Counts the fields that any of these functions reads. */
+function countFields({ calls }: AggregateRequest, names: readonly PushableFunction[]): number {
+  return new Set(calls.filter((call) => names.includes(call.function)).map(({ field }) => field)).size
 }
 
 function bucketsOf(

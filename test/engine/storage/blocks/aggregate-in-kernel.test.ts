@@ -2,7 +2,6 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type Column, isValid, setValid } from '../../../../src/engine/domain/columns/column.js'
 import { ALL_TIME } from '../../../../src/engine/domain/time-range.js'
-import { MemoryBudget } from '../../../../src/engine/domain/work/memory-budget.js'
 import { finish } from '../../../../src/engine/domain/work/steps.js'
 import { kernelBytes } from '../../../../src/engine/kernel/kernel.js'
 import { type Buckets, FOLDED_FUNCTIONS } from '../../../../src/engine/query/operators/bucket-fold.js'
@@ -45,8 +44,7 @@ function foldSlices(
   request = REQUEST,
   condition: Comparisons | null = null,
 ) {
-  const memory = new MemoryBudget(2 ** 30).open()
-  return new GroupFolder(request, buckets, condition, memory).foldMembers([{ group: 0, slices, isLast: true }])
+  return new GroupFolder(request, buckets, condition, () => {}).foldMembers([{ group: 0, slices, isLast: true }])
 }
 
 function rowsOf([aggregates]: readonly GroupAggregates[]): unknown[][] {

@@ -125,6 +125,15 @@ test.each<[string, Changes, string]>([
   expect(planScan(...caseOf(changes), READ_LIMITS).kind).toBe(kind)
 })
 
+test('a rank reserves room for all rows of the measurement, and a mean reserves nothing', () => {
+  const planOf = (name: 'median' | 'mean') =>
+    planAggregate(
+      ...caseOf({ request: { calls: callsOf(name) }, sources: { rowCount: 1000, share: 0.1 } }),
+      READ_LIMITS,
+    )
+  expect([planOf('median'), planOf('mean')]).toMatchObject([{ reservedBytes: 600_000 }, { reservedBytes: 0 }])
+})
+
 test.each<[string, Changes, string]>([
   ['a mean', {}, 'kernel'],
   ['a last', { request: { calls: callsOf('last') } }, 'ends'],
