@@ -34,6 +34,9 @@ function explain(error: unknown): null {
   if (!(error instanceof ClientError)) throw error
   const { status, message } = error
   if (message === 'token not found') return null
+  // The usual hint is an example of the command, which this server would refuse too.
+  if (status === 400 && message.includes('http.auth-enabled'))
+    throw new OperationError(message, { exit: 'usage', hint: 'docs/start/security.md shows how to turn logins on' })
   if (status === 400) throw new OperationError(message, { exit: 'usage' })
   if (status === 409) {
     const hint = message.endsWith('this value')

@@ -59,6 +59,7 @@ function answer(req: IncomingMessage, res: ServerResponse): void {
     if (req.url?.startsWith('/ping')) return res.writeHead(204).end()
     if (req.url?.includes('db=full')) return res.writeHead(507).end('{"error":"no space left on device"}')
     if (req.url?.startsWith('/write')) return res.writeHead(204).end()
+    if (req.url?.startsWith('/api/')) return res.writeHead(404).end('404 page not found')
     const text = new URLSearchParams(body).get('q') ?? ''
     const series = text.includes('RETENTION')
       ? { columns: ['name', 'duration', 'shardGroupDuration', 'replicaN', 'default'], values: POLICIES }

@@ -49,7 +49,7 @@ beforeAll(async () => {
   writeFileSync(at('points.lp'), 'cpu,host=a v=1 1\n')
   bucket = await FakeS3.start()
   const s3 = { AWS_ENDPOINT_URL_S3: bucket.endpoint, AWS_ACCESS_KEY_ID: 'key', AWS_SECRET_ACCESS_KEY: 'secret' }
-  const environment = { HYPERBYTE_DEBUG_FAULT_INJECTION_ENABLED: 'true', ...s3 }
+  const environment = { HYPERBYTE_DEBUG_FAULT_INJECTION_ENABLED: 'true', HYPERBYTE_HTTP_AUTH_ENABLED: 'false', ...s3 }
   server = await serveBin(['--data-dir', at('running'), '--tier', 's3://bucket/tier'], { environment })
   url = server.url
   nodes = await startCluster()
@@ -215,6 +215,7 @@ const STEPS: readonly Step[] = [
   [() => ['help', 'exit-codes'], 'help.exit-codes'],
   [() => ['help', 'errors'], 'help.errors'],
   [() => ['help', 'config'], 'help.config'],
+  [() => on('db', 'end-restore', 'e', '--yes'), 'db.end-restore'],
   [() => on('db', 'drop', 'e', '--yes'), 'db.drop'],
   [() => inCluster('cluster', 'status'), 'cluster'],
   [() => inCluster('debug', 'status'), 'debug.status'],

@@ -143,7 +143,7 @@ test.each([
   ['append:db', /^POST \S*\/write(_lp)?\?\w+=db|q=SHOW DATABASES$/],
   [
     'monitor',
-    /^GET \/(metrics|stats|debug\/|api\/v1\/(top|events|jobs|statements|measurements|columns|continuous-queries|debug\/server|cluster$))/,
+    /^(GET|HEAD) \/(metrics|stats|debug\/|api\/v1\/(top|events|jobs|statements|measurements|columns|continuous-queries|debug\/server|cluster$))/,
   ],
   ['backup', / \/api\/v1\/(checkpoints|log|hashes|backups|clickhouse\/backup)|^GET \/api\/v1\/cluster$/],
 ])('a token with %s is refused everywhere else', async (scope, allowed) => {

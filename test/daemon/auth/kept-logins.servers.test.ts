@@ -15,7 +15,7 @@ const CHOICES = /http\.auth-enabled = true .* set it to false/s
 function openFolder() {
   const cwd = mkdtempSync(path.join(tmpdir(), 'hyperbyte-logins-'))
   onTestFinished(() => rmSync(cwd, { recursive: true }))
-  const run = (line: string) => runHere(line.split(' '), { cwd, environment: LOGIN })
+  const run = (line: string, ...more: string[]) => runHere([...line.split(' '), ...more], { cwd, environment: LOGIN })
   const withServer = async <T>(
     dataDir: string,
     environment: Record<string, string>,
@@ -46,9 +46,7 @@ test('authentication stays on after a restore without the old configuration, and
     expect(await statusWithoutLogin(server)).toBe(401)
     expect(await (await ask(server, 'SELECT sum(w) FROM power', token)).text()).toContain(',1]]')
   })
-  expect(
-    (await run('query --data-dir second -d demo --format csv SELECT/**/sum(w)/**/FROM/**/power')).stdout,
-  ).toContain('7778')
+  expect((await run('query --data-dir second -d demo', 'SELECT sum(w) FROM power')).stdout).toContain('7778')
   expect(await withServer('second', OFF, statusWithoutLogin)).toBe(200)
   expect(await withServer('second', {}, statusWithoutLogin)).toBe(401)
 })

@@ -11,6 +11,8 @@ import { folderWith, WEEK_NS } from '../make-influx-files.js'
 import { expectMigrated } from './expect-migrated.js'
 import { backupOf, boltOf, catalogWith, directoryOf, HOME, metaOf, ORG, SHED, SYSTEM } from './make-version2.js'
 
+const OPEN = { environment: { HYPERBYTE_HTTP_AUTH_ENABLED: 'false' } }
+
 async function succeed(cwd: string, line: string): Promise<string> {
   const { exit, stdout, stderr } = await runHere(line.split(' '), { cwd })
   expect(exit, stdout + stderr).toBe(0)
@@ -68,7 +70,7 @@ test('a plan suggests --users, and a start and a backfill warn when no token is 
   expect(await succeed(cwd, `backfill plan --source ${source}`)).toContain('--to URL --users')
   await succeed(cwd, 'db create db --data-dir a')
   await succeed(cwd, 'token create probe --allow monitor --data-dir a')
-  const server = await serveBin(['--data-dir', join(cwd, 'a')])
+  const server = await serveBin(['--data-dir', join(cwd, 'a')], OPEN)
   onTestFinished(async () => void (await stopServed(server, 'SIGKILL')))
   const output = await succeed(cwd, `backfill run --source ${source} --to ${server.url} --users`)
   for (const text of [output, server.log()]) expect(text).toContain('until you set http.auth-enabled')
@@ -121,7 +123,7 @@ needs('influxd').test('shards of a real influxd, in the layout of 2.x, give equa
   await succeed(cwd, `serve --from-influxdb ${source} --data-dir copy --bind 127.0.0.1:0 --check`)
   expect(existsSync(join(cwd, 'copy'))).toBe(false)
   await succeed(cwd, `backfill run --source ${source} --data-dir copy --users`)
-  const server = await serveBin(['--data-dir', join(cwd, 'copy')])
+  const server = await serveBin(['--data-dir', join(cwd, 'copy')], OPEN)
   onTestFinished(async () => void (await stopServed(server, 'SIGKILL')))
   expect(await Promise.all(['house', 'shed', 'barn'].map((name) => query(server, 'SELECT * FROM m', name)))).toEqual(
     expected,

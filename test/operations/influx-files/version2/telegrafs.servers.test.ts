@@ -10,6 +10,13 @@ import { folderWith } from '../make-influx-files.js'
 import { directoryOf, idOf, login, may, ORG, TOKENS } from './make-version2.js'
 
 const [ID, AGENT, TEXT] = [idOf(60), 'a'.repeat(40), '[[inputs.cpu]]\n']
+const OPERATOR = 'o'.repeat(40)
+const OF_OPERATOR = [
+  may('read'),
+  may('write'),
+  may('write', { type: 'authorizations' }),
+  may('write', { type: 'users' }),
+]
 const PATH = `/api/v2/telegrafs/${ID}`
 
 /** A node responds with 503 while it joins. */
@@ -26,10 +33,13 @@ test('the token of an agent loads its configuration from each node, and from a r
   const source = folderWith(
     directoryOf({
       telegrafv1: { [ID]: { name: 'hosts', orgID: ORG, config: TEXT } },
-      authorizationsv1: { [idOf(34)]: login(AGENT, [may('read', { type: 'telegrafs', id: ID, orgID: ORG })]) },
+      authorizationsv1: {
+        [idOf(34)]: login(AGENT, [may('read', { type: 'telegrafs', id: ID, orgID: ORG })]),
+        [idOf(35)]: login(OPERATOR, OF_OPERATOR),
+      },
     }),
   )
-  const run = (...args: string[]) => runHere(args, { cwd, environment: { HYPERBYTE_TOKEN: TOKENS.admin } })
+  const run = (...args: string[]) => runHere(args, { cwd, environment: { HYPERBYTE_TOKEN: OPERATOR } })
   const serve = async (...flags: string[]) => {
     const server = await serveBin(flags, { cwd, environment: CLUSTER_SECRET })
     onTestFinished(async () => void (await stopServed(server, 'SIGKILL')))
@@ -50,7 +60,7 @@ test('the token of an agent loads its configuration from each node, and from a r
   expect(await run('backup', 'create', '--host', url, '--repo', 'repo')).toMatchObject({ exit: 0 })
   expect(await run('restore', '--repo', 'repo', '--into', 'restored')).toMatchObject({ exit: 0 })
   const open = await run('serve', '--data-dir', 'restored', '--bind', ':0', '--check')
-  expect(open.stderr).toContain('http.auth-enabled = true, also on a server that stands in for InfluxDB 2')
+  expect(open.stderr).toContain('http.auth-enabled = true, also for a data directory that turns it on by itself')
   const restored = await serve('--data-dir', 'restored')
   await version2Client(restored.url, TOKENS.admin).send('DELETE', PATH)
   const merged = await run('restore', '--repo', 'repo', '--host', restored.url, '--if-exists', 'merge', '--yes')
