@@ -34,7 +34,7 @@ async function prepare(dataDir: string): Promise<void> {
 }
 
 test('nodes join a cluster with 10,000 users, 10,000 tokens and 1,000 rollups, and keep them through a kill', async () => {
-  const cluster = await TestCluster.start({}, prepare)
+  const cluster = await TestCluster.start({ HYPERBYTE_HTTP_AUTH_ENABLED: 'false' }, prepare)
   await expect.poll(() => cluster.ask(3, 'CREATE DATABASE db').then(() => true)).toBe(true)
   await cluster.stop(3, 'SIGKILL')
   await cluster.startNode(3)

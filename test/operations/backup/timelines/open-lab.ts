@@ -36,7 +36,8 @@ export function openLab(startServer: StartServer = startInProcess, bin?: string)
 
   async function succeed(line: string) {
     const { exit, document, text } = await run(line, bin)
-    expect(exit, `${transcript.join('\n')}\n${text}`).toBe(0)
+    // A backup after a killed restore is incomplete.
+    expect(exit, `${transcript.join('\n')}\n${text}`).toBe(document?.unfinished_restores?.length > 0 ? 3 : 0)
     return document
   }
 
