@@ -108,7 +108,9 @@ export function call(url: string, login: string, init: RequestInit = {}): Promis
 
 /** Returns the results of the statements, or the error of the request. An admin's request is one of maintenance, so that a source answers it. */
 export async function ask(url: string, login: string, text: string, database = 'db'): Promise<unknown> {
-  const body = new URLSearchParams({ q: text, db: database, epoch: 'ns', consistency: 'all', maintenance: 'true' })
-  const { results, error } = (await (await call(`${url}/query`, login, { method: 'POST', body })).json()) as never
+  const body = new URLSearchParams({ q: text, db: database, epoch: 'ns', consistency: 'all' })
+  const { results, error } = (await (
+    await call(`${url}/query?maintenance=true`, login, { method: 'POST', body })
+  ).json()) as never
   return results ?? { error }
 }

@@ -28,7 +28,11 @@ afterAll(() => clickhouse.stop())
 
 const newDirectory = () => path.join(mkdtempSync(path.join(tmpdir(), 'hyperbyte-')), 'data')
 
-async function serve({ environment }: TestDatabase, directory = newDirectory(), ...flags: string[]) {
+async function serve(
+  { environment }: Pick<TestDatabase, 'environment'>,
+  directory = newDirectory(),
+  ...flags: string[]
+) {
   const served = await serveBin(['--data-dir', directory, ...flags], { environment })
   onTestFinished(() => void served.child.kill('SIGKILL'))
   const send = async (route: string, body: string | URLSearchParams): Promise<string> => {
@@ -192,7 +196,11 @@ test('an old ClickHouse is refused at the start', async () => {
 })
 
 test('a new node adopts databases, users, tokens, tasks and rows, and the former one is locked out', async () => {
-  const { node, database } = await serveWithPoints()
+  const { environment } = new TestDatabase(clickhouse.urls)
+  const database = { environment: { ...environment, HYPERBYTE_HTTP_AUTH_ENABLED: 'false' } }
+  const node = await serve(database)
+  await node.ask('CREATE DATABASE db')
+  await node.write(LINES)
   await node.ask("CREATE USER u WITH PASSWORD 'p'; DROP SERIES FROM m WHERE h = '0'")
   await fetch(`${node.url}/api/v1/tokens`, { method: 'POST', body: '{"names":["kept","lost"],"scopes":["backup"]}' })
   await fetch(`${node.url}/api/v1/tokens?name=lost`, { method: 'DELETE' })
