@@ -3,11 +3,11 @@
  * those of deleted rows. So this reads the last value of each field.
  */
 
-import { type Column, isValid } from '../domain/columns/column.js'
 import type { FieldType } from '../domain/field-type.js'
 import { intersects, rangeAround, type TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import type { Catalog } from './catalog.js'
+import { countValid } from './operators/accumulate.js'
 import type { AggregateRequest, ScanField, TableName } from './scan.js'
 
 export interface FieldSearch {
@@ -41,7 +41,8 @@ export async function findLiveFields(
     const pieces = (await catalog.scanner.aggregate(request, signal)) ?? catalog.scanner.scan(request, signal)
     for await (const piece of pieces) {
       for (const [i, column] of ('values' in piece ? piece.values : piece.columns).entries())
-        if (hasValue(column, piece.rowCount)) live.getOrInsert(fields[i].name, new Set()).add(fields[i].type)
+        if (countValid(column.validity, 0, piece.rowCount) > 0)
+          live.getOrInsert(fields[i].name, new Set()).add(fields[i].type)
     }
   }
   return live
@@ -65,9 +66,4 @@ function lastValuesOf(
     needsTimes: false,
     window: null,
   }
-}
-
-function hasValue({ validity }: Column, rowCount: number): boolean {
-  for (let row = 0; row < rowCount; row++) if (isValid(validity, row)) return true
-  return false
 }

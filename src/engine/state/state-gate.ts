@@ -148,7 +148,7 @@ export interface StateFinding {
 
 interface GateSources {
   readonly meta: MetaState
-  readonly pauses: { list(): readonly WritePause[] }
+  readonly pauses: { list(): readonly WritePause[]; has(database: string): boolean }
   readonly options: { readonly agreement?: Pick<Agreement, 'checkQuery'> | undefined }
 }
 
@@ -206,8 +206,7 @@ export class StateGate {
   #statesOfDatabase(subject: string): ActiveState[] {
     const { meta, pauses } = this.#sources
     const states: ActiveState[] = meta.databases.get(subject)?.isRestoring ? [{ name: 'being-restored', subject }] : []
-    if (pauses.list().some(({ databases }) => databases.includes(subject)))
-      states.push({ name: 'being-replaced', subject })
+    if (pauses.has(subject)) states.push({ name: 'being-replaced', subject })
     return states
   }
 

@@ -110,7 +110,7 @@ export class FakeEngine implements Engine {
     return { writtenCount: 0, message: null }
   }
   readonly replica = {} as Replica
-  readonly pauses = { take: async () => {}, list: () => [] }
+  readonly pauses = { take: async () => {}, list: () => [], has: () => false }
   readonly gate = new StateGate({ meta: EMPTY_META_STATE, pauses: this.pauses, options: {} })
   readonly backups = { add: async () => {}, list: () => [] }
   readonly retention = { held: () => [], acceptClock: async () => [] }

@@ -199,7 +199,8 @@ export class BucketFold {
   }
 }
 
-function sizeOf(type: ColumnType, values: Float64Array): number {
+/** The kernel's `size`: the bytes of an integer, or 0 for floats. */
+export function sizeOf(type: ColumnType, values: Float64Array): number {
   return type === 'integer' ? values.BYTES_PER_ELEMENT : 0
 }
 

@@ -2,6 +2,7 @@
 
 import { validityWordCount } from '../../domain/columns/column.js'
 import { kernel, kernelWords, placeAfter, placeValues } from '../../kernel/kernel.js'
+import { sizeOf } from '../../query/operators/bucket-fold.js'
 import { sliceValidity } from '../../query/operators/column-slice.js'
 import type { ScanField } from '../../query/scan.js'
 import type { Comparison, Comparisons } from '../plan/read-comparisons.js'
@@ -36,7 +37,7 @@ function compare({ op, field, literal }: Comparison, { columns, from, to, fields
   const [values, end] = [column.values as Float64Array, first + to - from]
   const maskAt = placeValues(values, first, end, freeAt)
   placeAfter(maskAt, mask.byteLength)
-  kernel.compareRows(PASSING[op], freeAt, type === 'integer' ? values.BYTES_PER_ELEMENT : 0, to - from, literal, maskAt)
+  kernel.compareRows(PASSING[op], freeAt, sizeOf(type, values), to - from, literal, maskAt)
   const words = kernelWords()
   for (let word = 0; word < mask.length; word++) mask[word] = words[maskAt / 4 + word]
   const validity = sliceValidity(column.validity, first, end)
