@@ -219,6 +219,13 @@ export class RowRestore {
     return this.#options.ifExists !== 'merge' && !isOfRollup
   }
 
+  /** A part of the set does not make up for what a stopped restore has left out of a database. */
+  #completes(database: string): boolean {
+    const { measurements, selection } = this.#options
+    const part = measurements ?? selection?.retentionPolicies ?? selection?.start ?? selection?.end ?? null
+    return part === null || keptPoliciesOf(this.#begun, database) === undefined
+  }
+
   #leaveOut(text: string): void {
     this.#leftOut.push(text)
     this.#options.pace.warn(`left out: ${text}`)
@@ -256,7 +263,7 @@ export class RowRestore {
         ),
       run: async () => {
         // Only an admin can create a database, so other logins have no mark to remove.
-        for (const { name } of databases)
+        for (const { name } of databases.filter((database) => this.#completes(database.name)))
           await this.#target
             .markRestoring(name, false)
             .catch((error) => error.kind === 'denied' || Promise.reject(error))

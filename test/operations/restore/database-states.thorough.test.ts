@@ -62,6 +62,16 @@ test('its backups are incomplete, and push out no whole set', async () => {
   expect((await json(`backup show --set ${sets[0].id}`)).unfinished_restores).toEqual(['db'])
 })
 
+test('a merge of one measurement does not make it whole', async () => {
+  const { db, put, run, url, whole } = await openHalfRestored()
+  await put('meter', 4, 4)
+  const merge = (flags = '') => run(`restore --host ${url} --temp-dir . --set ${whole} --if-exists merge --yes${flags}`)
+  expect(await merge(' -d db --measurement meter')).toMatchObject({ exit: 0 })
+  await expect(countsOf(db)).rejects.toThrow('is being restored')
+  expect(await merge()).toMatchObject({ exit: 0 })
+  expect(await countsOf(db)).toEqual({ meter: 4, temp: 3 })
+})
+
 test('an admin can declare the restore ended', async () => {
   const { db, command } = await openHalfRestored()
   expect([(await command('db end-restore db')).exit, (await command('db end-restore none --yes')).exit]).toEqual([2, 6])
