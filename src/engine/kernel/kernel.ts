@@ -125,9 +125,21 @@ export interface CellSource {
 
 const NO_CELLS: CellSource = { writeOtherCell: () => 0, findOffset: () => 0 }
 
-// `scripts/build-kernel.mjs` writes the file, and `imports` in package.json says where.
-const compiled = new WebAssembly.Module(readFileSync(createRequire(import.meta.url).resolve('#kernel.wasm')))
+const compiled = compile()
 export const kernel = openKernel()
+
+function compile(): object {
+  try {
+    // `scripts/build-kernel.mjs` writes the file, and `imports` in package.json says where.
+    return new WebAssembly.Module(readFileSync(createRequire(import.meta.url).resolve('#kernel.wasm')))
+  } catch (cause) {
+    if (!String(cause).includes('SIMD unsupported')) throw cause
+    // V8 needs SSE4.1 for vector instructions. deploy/debian/preinst asks for it too.
+    const text = 'hyperbyte needs a processor with SSE4.1 (x86-64-v2), and this one lacks it'
+    const hint = 'in a virtual machine, choose the processor type host or x86-64-v2; otherwise use another machine'
+    throw new HyperbyteError('unsupported', text, { cause, hint })
+  }
+}
 
 /** Each instance has its own memory. */
 export function openKernel(cells = NO_CELLS): Kernel {
