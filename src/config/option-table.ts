@@ -89,7 +89,7 @@ export const OPTIONS = {
     default: memoryLimit,
     defaultText: "three quarters of the machine's memory, at least 512m",
     scope: 'start',
-    text: 'Memory of the whole server. Other sizes default to shares of it. The rest is for running queries.',
+    text: 'Memory of the server and its SQL process together. Other sizes default to shares of it. The rest is for running queries. It also limits the merges that run at once.',
   }),
   'http.bind-address': option<ListenAddress>({
     parser: listenAddress,
@@ -732,14 +732,14 @@ export const OPTIONS = {
       Math.min(memoryShare(1 / 4, 0, 64 * GIB)(machine), memoryShare(3 / 8, 0, TIB)(machine) - 128 * MIB),
     defaultText: 'a quarter of memory.limit, at most 64g; less below 1g, down to 64m',
     scope: 'start',
-    text: 'Memory of the query engine. Larger queries use temporary files in the data directory, at most a quarter of its free space. Strings of many kilobytes need at least 256m. The SQL process has as much of its own, and is killed above 1.5 times this plus 48m.',
+    text: 'Memory for SQL. InfluxQL and Flux use what SQL does not need at the moment. Larger statements use temporary files in the data directory, at most a quarter of its free space. Strings of many kilobytes need at least 256m. The server kills the SQL process above 1.5 times this plus 48m.',
   }),
   'duckdb.threads': option<number>({
     parser: integer({ min: 1, max: 256 }),
     default: ({ cpuCount }) => Math.min(256, Math.max(1, cpuCount)),
     defaultText: 'number of CPUs',
     scope: 'start',
-    text: 'Threads of the query engine. It uses at most one for each 32m of its memory.',
+    text: 'Threads for SQL, at most one for each 32m of duckdb.memory-limit.',
   }),
 
   'logging.level': option<'trace' | 'debug' | 'info' | 'warn' | 'error'>({

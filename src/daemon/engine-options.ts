@@ -20,17 +20,11 @@ const OWN_MEMORY_BYTES = 400 * 2 ** 20
 const QUERY_MEMORY_BYTES_MIN = 64 * 2 ** 20
 /** On a small server the parts leave nothing, but they are seldom all full at once. */
 const QUERY_MEMORY_SHARE_MIN = 1 / 8
-
-/**
- * Memory for the data that queries hold: what the other parts leave of the server's memory, and at least an eighth of it. It is at most
- * half of the heap, because Node ends the process when the heap is full.
- */
-function queryMemoryBytes(values: ConfigValues): number {
-  const limit = values['memory.limit']
-  const left = limit - OWN_MEMORY_BYTES - MEMORY_PARTS.reduce((sum, key) => sum + values[key], 0)
-  const wanted = Math.max(left, Math.floor(limit * QUERY_MEMORY_SHARE_MIN))
-  return Math.max(QUERY_MEMORY_BYTES_MIN, Math.min(wanted, getHeapStatistics().heap_size_limit / 2))
-}
+const MERGE_COUNT_MAX = 4
+/** A large merge takes up to 128 MiB with its thread, and all merges a quarter of `memory.limit`. */
+const LIMIT_BYTES_PER_MERGE = 512 * 2 ** 20
+/** A merge of four files with ten fields decodes 5 MiB at a time. Many files, or hundreds of fields, need more. */
+const MERGE_BYTES_MAX = 128 * 2 ** 20
 
 export function toEngineOptions(
   values: ConfigValues,
@@ -58,8 +52,9 @@ export function toEngineOptions(
     backupLogBytesMax: values['data.backup-log-size'],
     memoryBytesMax: values['data.cache-max-memory-size'],
     columnCacheBytesMax: values['data.column-cache-size'],
+    ...toMergeLimits(values['memory.limit'], thisMachine().cpuCount),
     duckdbMemoryBytesMax: values['duckdb.memory-limit'],
-    queryMemoryBytesMax: queryMemoryBytes(values),
+    ...toQueryMemory(values),
     metadataBytesMax: Math.floor((values['memory.limit'] - PROGRAM_BYTES) * METADATA_SHARE),
     metadataHeapBytesMax: Math.floor(getHeapStatistics().heap_size_limit * METADATA_SHARE),
     systemMemory: {
@@ -81,6 +76,27 @@ export function toEngineOptions(
     ...(onEvent === undefined ? {} : { onEvent }),
     ...(faults === null ? {} : { faults }),
   }
+}
+
+/** The decoded columns of a merge get 32 MiB of the smallest server, and their maximum from 1 GiB. */
+export function toMergeLimits(limitBytes: number, cpuCount: number) {
+  return {
+    mergeCountMax: Math.min(MERGE_COUNT_MAX, cpuCount, Math.floor(limitBytes / LIMIT_BYTES_PER_MERGE)),
+    mergeBytesMax: Math.min(MERGE_BYTES_MAX, (3 / 16) * limitBytes - 64 * 2 ** 20),
+  }
+}
+
+/**
+ * Queries and SQL share DuckDB's part of `memory.limit`, and what the other parts leave. Queries get at most half of the heap, because
+ * Node ends the process when the heap is full.
+ */
+function toQueryMemory(values: ConfigValues): Pick<EngineOptions, 'queryMemoryBytesMax' | 'memoryPool'> {
+  const limit = values['memory.limit']
+  const left = limit - OWN_MEMORY_BYTES - MEMORY_PARTS.reduce((sum, key) => sum + values[key], 0)
+  const queryBytesMin = Math.floor(limit * QUERY_MEMORY_SHARE_MIN)
+  const byteCount = Math.max(left, queryBytesMin) + values['duckdb.memory-limit']
+  const heapBytes = Math.max(QUERY_MEMORY_BYTES_MIN, getHeapStatistics().heap_size_limit / 2)
+  return { queryMemoryBytesMax: Math.min(byteCount, heapBytes), memoryPool: { byteCount, queryBytesMin } }
 }
 
 /** A limit of 0 does not apply while the other one is set. */

@@ -163,15 +163,16 @@ export class LocalEngine implements Engine, WritePath {
       check: (groups) => checkExpiry(state, groups),
     }
     const housekeeping = new Housekeeping(state, flusher, disk, new Retention(state, this.rows, holds))
-    const processes = new SqlProcesses({ ...given, duckdb: state.duckdbs.sqlOptions, macros: SQL_MACROS })
+    const { queryMemory } = state
+    const processes = new SqlProcesses({ ...given, queryMemory, duckdb: state.duckdbs.sqlOptions, macros: SQL_MACROS })
     this.#sqlProcesses = processes
     const { systemMemory: own } = state.options
     const systemMemory = own && { ...own, usedBytes: () => own.usedBytes() + processes.usedBytes }
     const guard = systemMemory && new MemoryGuard(systemMemory)
     const starts = systemMemory && new QueryStarts(systemMemory, monotonicMs)
-    const queries = new RunningQueries(monotonicMs, state.queryMemory, state.holds.queries, guard, starts)
+    const queries = new RunningQueries(monotonicMs, queryMemory, state.holds.queries, guard, starts)
     this.queryStarts = starts
-    this.queryMemory = state.queryMemory
+    this.queryMemory = queryMemory
     this.#housekeeping = housekeeping
     this.#queries = queries
     this.files = this.rows.refusals === null ? new LocalFiles({ state, changes, flusher, housekeeping, queries }) : null

@@ -116,15 +116,6 @@ describe('with index-version = "tsi1"', () => {
   })
 })
 
-test.each([
-  ['512m', 64],
-  ['768m', 96],
-  ['1g', 128],
-])('with a memory.limit of %s, queries share %i MiB', (limit, mebibytes) => {
-  const { values } = load({ HYPERBYTE_MEMORY_LIMIT: limit })
-  expect(toEngineOptions(values, console).queryMemoryBytesMax).toBe(mebibytes * 2 ** 20)
-})
-
 describe('client certificates', () => {
   test.each(['RequireAndVerifyClientCert', 'requireanyclientcert', 'Misspelled'])(
     '%s is refused with the reason',

@@ -79,6 +79,8 @@ export function testEngineOptions(dataDir: string): EngineOptions {
     walBytesMax: 2 ** 30,
     memoryBytesMax: 2 ** 28,
     columnCacheBytesMax: 2 ** 24,
+    mergeCountMax: 2,
+    mergeBytesMax: 2 ** 27,
     duckdbMemoryBytesMax: 2 ** 28,
     duckdbThreads: 2,
     maxSeriesPerDatabase: 0,

@@ -6,6 +6,7 @@
 import { hostname } from 'node:os'
 import path from 'node:path'
 import type { ConfigValues } from '../../config/option-table.js'
+import { thisMachine } from '../../config/this-machine.js'
 import { type Diagnostic, formatGoDuration, formatTime } from '../../engine/index.js'
 import { INFLUXDB_VERSION, PROGRAM_VERSION } from '../http/versions.js'
 
@@ -59,7 +60,7 @@ export function serverDiagnostics(values: ConfigValues, uptime: Uptime): Diagnos
       name: 'runtime',
       facts: {
         GOARCH: process.arch === 'x64' ? 'amd64' : process.arch,
-        GOMAXPROCS: values['duckdb.threads'],
+        GOMAXPROCS: thisMachine().cpuCount,
         GOOS: process.platform,
         version: `node ${process.version}`,
       },

@@ -2,6 +2,7 @@
 
 import type { SharingLimits } from '../compaction/pack-tables.js'
 import type { Layout } from '../domain/layout.js'
+import type { MemoryPool } from '../domain/work/memory-budget.js'
 import type { Compression } from '../parquet/compression.js'
 import type { SystemMemory } from '../query/memory-guard.js'
 import type { ReadLimits } from '../storage/plan/read-limits.js'
@@ -56,9 +57,13 @@ export interface EngineOptions {
   readonly sharingLimits?: SharingLimits
   /** Replaces the number of values that a repair reads at once. */
   readonly repairPieceSize?: number
+  /** How many merges may run at the same time, and the memory for the decoded columns of each. */
+  readonly mergeCountMax: number
+  readonly mergeBytesMax: number
   readonly duckdbMemoryBytesMax: number
-  /** Memory that all queries together may use besides DuckDB's; absent: no limit. */
+  /** Memory that all queries together may use while no SQL runs; absent: no limit. */
   readonly queryMemoryBytesMax?: number
+  readonly memoryPool?: MemoryPool
   /** Memory for the metadata of all databases, and how much of it may be in V8's heap; absent: no limit. */
   readonly metadataBytesMax?: number
   readonly metadataHeapBytesMax?: number

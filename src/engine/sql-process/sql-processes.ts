@@ -10,6 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { sumBy } from 'es-toolkit'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
+import type { MemoryBudget } from '../domain/work/memory-budget.js'
 import type { DuckdbOptions } from '../duckdb/duckdb.js'
 import { throwIfEnded, untilEnded } from '../query/pace.js'
 import { SqlLease, stuckError } from './sql-lease.js'
@@ -23,6 +24,8 @@ const TURN_MS_MAX = 5000
 /** fork(2) blocks the server for 30 to 40 ms per GiB. So the next start waits for ten times as long, and at least for this time. */
 const START_GAP_MS_MIN = 250
 const LOOK_MS = 25
+/** An idle process frees its memory within seconds, and queries then get it back. */
+const IDLE_LOOK_MS = 500
 /** DuckDB's own limit leaves out strings, plans and the states of some aggregates. */
 const CAP_FACTOR = 1.5
 /** For Node and an empty DuckDB, in each of up to `PROGRAM_COUNT_MAX` processes. */
@@ -32,6 +35,7 @@ const PROGRAM_COUNT_MAX = 3
 export interface SqlProcessesOptions {
   readonly duckdb: DuckdbOptions
   readonly macros: readonly string[]
+  readonly queryMemory?: Pick<MemoryBudget, 'lend'>
   readonly libraryPath?: string | undefined
   readonly monotonicMs: () => number
   readonly log: { warn(message: string, fields?: Record<string, unknown>): void }
@@ -49,6 +53,7 @@ export class SqlProcesses {
   #nextStartMs = Number.NEGATIVE_INFINITY
   #endedCpuSeconds = 0
   #lookTimer: NodeJS.Timeout | undefined
+  #idleLookTimer: NodeJS.Timeout | undefined
   #isClosed = false
 
   constructor(options: SqlProcessesOptions) {
@@ -145,13 +150,21 @@ export class SqlProcesses {
     const alive = [...this.#all].filter(({ fault }) => fault === null)
     this.#lookTimer = alive.some(({ leaseCount }) => leaseCount > 0) ? this.#lookTimer!.refresh() : undefined
     const sizes = alive.map(({ usedBytes }) => usedBytes)
-    const capBytes =
-      CAP_FACTOR * this.#options.duckdb.memoryBytesMax + PROGRAM_BYTES * Math.min(alive.length, PROGRAM_COUNT_MAX)
-    if (sumBy(sizes, (size) => size) <= capBytes) return
+    const programBytes = PROGRAM_BYTES * Math.min(alive.length, PROGRAM_COUNT_MAX)
+    const capBytes = CAP_FACTOR * this.#options.duckdb.memoryBytesMax + programBytes
+    const usedBytes = sumBy(sizes, (size) => size)
+    clearTimeout(this.#idleLookTimer)
+    if (usedBytes > programBytes) this.#idleLookTimer = setTimeout(() => this.#look(), IDLE_LOOK_MS).unref()
+    if (usedBytes <= capBytes && this.#options.queryMemory?.lend(Math.max(0, usedBytes - programBytes)) !== false)
+      return
     const idle = alive.find(({ leaseCount }) => leaseCount === 0)
-    const text = `SQL has taken more than ${Math.round(capBytes / 2 ** 20)} MiB of memory: query fewer rows or groups, or raise duckdb.memory-limit`
+    const text =
+      usedBytes > capBytes
+        ? `SQL has taken more than ${Math.round(capBytes / 2 ** 20)} MiB of memory: query fewer rows or groups, or raise duckdb.memory-limit`
+        : 'SQL needs more memory than the running queries have left: try again, or raise memory.limit'
     const fault = new HyperbyteError('limit-exceeded', text, { cause: { sizes } })
     if (idle === undefined) alive[sizes.indexOf(Math.max(...sizes))].kill(fault)
     else idle.kill(this.#stop)
+    this.#look()
   }
 }

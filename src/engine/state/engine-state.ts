@@ -45,9 +45,6 @@ import { ReceivedPositions } from './received-positions.js'
 import { RedoLog } from './redo/redo-log.js'
 import { ChangedBuckets } from './views/changed-buckets.js'
 
-/** A merge of four files with ten fields decodes 5 MiB at a time. Many files, or hundreds of fields, need more. */
-const MERGE_BYTES_MAX = 128 * 2 ** 20
-
 export interface EngineStores {
   readonly registry: Registry
   readonly wal: Wal
@@ -82,7 +79,7 @@ export class EngineState extends EngineMetadata implements FileState {
     this.reserve = reserve
     this.duckdbs = duckdbs
     this.registryPlace = StorePlace.ofLevelDb('the registry', path.join(options.dataDir, 'meta'))
-    this.queryMemory = new MemoryBudget(options.queryMemoryBytesMax ?? Number.POSITIVE_INFINITY)
+    this.queryMemory = new MemoryBudget(options.queryMemoryBytesMax ?? Number.POSITIVE_INFINITY, options.memoryPool)
     this.damages = new DamageBook({ store: registry, nowNs: options.nowNs, log: options.log })
     const logFault = (action: string, error: unknown): void => this.logFault(action, error)
     this.fileDamages = new FileDamages(this.damages, logFault)
@@ -214,7 +211,7 @@ export class EngineState extends EngineMetadata implements FileState {
         queryMemory: this.queryMemory,
         readLimits: { ...READ_LIMITS, ...readLimits },
         threadBytesMin,
-        mergeBytesMax: Math.min(MERGE_BYTES_MAX, this.options.duckdbMemoryBytesMax / 2),
+        mergeBytesMax: this.options.mergeBytesMax,
         compression: this.options.compression ?? DEFAULT_COMPRESSION,
         monotonicMs,
         isDiskSlow: () => this.reserve.stalls.isSlow,

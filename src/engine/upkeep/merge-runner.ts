@@ -13,9 +13,6 @@ import { type DoneMerge, type PlannedMerge, toPlannedMerge } from './planned-mer
 
 /** A failed merge is tried again after this time. */
 const RETRY_MS = 5 * 60_000
-const MERGES_AT_A_TIME_MAX = 4
-/** A large merge takes up to so much, with its thread. DuckDB's memory stands for the size of the server. */
-const MERGE_MEMORY_BYTES = 128 * 2 ** 20
 
 export interface RunningMerge extends PlannedMerge {
   readonly elapsedMs: number
@@ -39,9 +36,7 @@ export class MergeRunner {
 
   /** How many merges may run at the same time. */
   get placeCount(): number {
-    const { duckdbThreads, duckdbMemoryBytesMax } = this.#state.options
-    const fitting = Math.floor(duckdbMemoryBytesMax / MERGE_MEMORY_BYTES)
-    return Math.max(1, Math.min(MERGES_AT_A_TIME_MAX, duckdbThreads, fitting))
+    return this.#state.options.mergeCountMax
   }
 
   /** Oldest first. */

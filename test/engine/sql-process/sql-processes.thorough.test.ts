@@ -1,6 +1,6 @@
 /** What the death of a SQL process means for its statements, and how rows get there and back. */
 
-import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Ending } from '../../../src/engine/index.js'
 import { SqlProcesses } from '../../../src/engine/sql-process/sql-processes.js'
 import { readStrings } from '../../../src/engine/sql-process/user-statement.js'
@@ -104,6 +104,43 @@ test('the memory of the SQL process counts for the guard of the machine', async 
   await expect(askSql(db.engine, 'SELECT len(list(range)) FROM range(200000000)')).rejects.toThrow(
     'nearly all of the 256 MiB',
   )
+})
+
+describe('the memory that SQL and queries share', () => {
+  const MIB = 2 ** 20
+  /** The sorted rows stay in the process until the cursor ends. */
+  const SORTED = 'SELECT range, hash(range) AS h FROM range(6000000) ORDER BY h'
+
+  beforeEach(async () => {
+    const memoryPool = { byteCount: 640 * MIB, queryBytesMin: 128 * MIB }
+    db = await db.reopen({ duckdbMemoryBytesMax: 512 * MIB, queryMemoryBytesMax: 640 * MIB, memoryPool })
+  })
+
+  test('is less for queries while a statement is large, and comes back although its process stays', async () => {
+    const { queryMemory } = db.engine
+    const cursor = await db.engine.sql.run(sqlRequestOf(SORTED))
+    await cursor.next()
+    await expect.poll(() => queryMemory.byteCountMax).toBeLessThan(600 * MIB)
+    expect(() => queryMemory.open().take(620 * MIB)).toThrow('that all queries share')
+    expect(await db.ask('SELECT usage FROM cpu')).toHaveLength(2)
+    await cursor.close()
+    await expect.poll(() => queryMemory.byteCountMax).toBeGreaterThan(620 * MIB)
+    expect(stats().sqlProcessCount).toBe(1)
+  })
+
+  test('is refused to a large statement while queries hold it, and a small one still runs', async () => {
+    const share = db.engine.queryMemory.open()
+    share.take(630 * MIB)
+    expect(await askSql(db.engine, 'SELECT sum(usage) FROM cpu')).toEqual([[3]])
+    const large = 'SELECT count(*) FROM (SELECT DISTINCT hash(range) FROM range(6000000))'
+    expect(await failureOf(askSql(db.engine, large))).toMatchObject({
+      sqlState: '53200',
+      message: expect.stringContaining('more memory than the running queries have left'),
+    })
+    share.take(5 * MIB)
+    share.release()
+    expect(await askSql(db.engine, large)).toEqual([[6_000_000]])
+  })
 })
 
 test('a result that is several times the cap arrives whole, in chunks of a megabyte', async () => {

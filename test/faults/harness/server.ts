@@ -18,7 +18,7 @@ export const SMALL_LIMITS = {
   flushBytesMax: 64 * 1024,
   threadBytesMin: 64 * 1024,
   flushAgeMsMax: 60_000,
-  duckdbThreads: 2,
+  mergeCountMax: 2,
 }
 const CLOCK_SPEED = 60
 

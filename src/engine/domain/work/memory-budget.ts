@@ -4,6 +4,8 @@
  *
  * Slow readers share the limit too, but they never cause that error. When memory is short, they end in the order in which they began to wait.
  *
+ * The SQL processes borrow from the same memory, so the limit is lower while they are large.
+ *
  * `query/memory-guard.ts` also watches the real memory, `query/result-reader.ts` stands for a slow reader, and `query/query-starts.ts`
  * queues new queries.
  */
@@ -24,6 +26,14 @@ export interface SlowReader {
   end(reason: HyperbyteError): void
 }
 
+/** How queries and SQL processes share their memory. */
+export interface MemoryPool {
+  /** For both together. */
+  readonly byteCount: number
+  /** Queries keep this much, whatever SQL takes. */
+  readonly queryBytesMin: number
+}
+
 /** Slow readers also hold memory of DuckDB, which cannot make them end. So they leave room for other queries. */
 const SLOW_SHARE_MAX = 1 / 2
 
@@ -35,15 +45,23 @@ interface Account {
 }
 
 export class MemoryBudget {
-  readonly byteCountMax: number
+  readonly #fullBytes: number
+  readonly #pool: MemoryPool
+  #byteCountMax: number
   #heldBytes = 0
   readonly #accounts = new WeakMap<EndSignal, Account>()
   /** With the bytes that each holds beyond its shares. The reader that has waited longest comes first. */
   readonly #slowReaders = new Map<SlowReader, number>()
   #slowBytes = 0
 
-  constructor(byteCountMax: number) {
-    this.byteCountMax = byteCountMax
+  /** Without a pool, SQL does not lower the limit. */
+  constructor(byteCountMax: number, pool: MemoryPool = { byteCount: byteCountMax, queryBytesMin: byteCountMax }) {
+    this.#fullBytes = this.#byteCountMax = byteCountMax
+    this.#pool = pool
+  }
+
+  get byteCountMax(): number {
+    return this.#byteCountMax
   }
 
   /** Of all shares. */
@@ -77,6 +95,17 @@ export class MemoryBudget {
       throw new HyperbyteError('limit-exceeded', text)
     }
     this.#heldBytes += byteCount
+  }
+
+  /** Sets the memory that SQL processes have of the pool. Returns false, and changes nothing, if the shares would not fit beside it. */
+  lend(sqlBytes: number): boolean {
+    const { byteCount, queryBytesMin } = this.#pool
+    const leftBytes = Math.min(this.#fullBytes, Math.max(queryBytesMin, byteCount - sqlBytes))
+    if (this.#heldBytes > leftBytes) return false
+    const isLower = leftBytes < this.#byteCountMax
+    this.#byteCountMax = leftBytes
+    if (isLower) this.#makeRoom(0, null)
+    return true
   }
 
   /** May end other readers, but not this one: a single response is sent whatever its size. */
