@@ -139,7 +139,7 @@ describe('the memory that SQL and queries share', () => {
     })
     share.take(5 * MIB)
     share.release()
-    expect(await askSql(db.engine, large)).toEqual([[6_000_000]])
+    expect(await askSql(db.engine, large)).toEqual([['6000000']])
   })
 })
 
