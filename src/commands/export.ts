@@ -17,6 +17,7 @@ import { formatCounted, formatSeconds } from '../cli/progress/format-quantity.js
 import { ProgressReporter, progressFlags } from '../cli/progress/progress-reporter.js'
 import { resumeCommand } from '../cli/resume-command.js'
 import { runInterruptible } from '../cli/run-interruptible.js'
+import { requireProcessor } from '../engine/client.js'
 import { EXPORT_FORMATS } from '../operations/transfer/export-format.js'
 
 const timeFlag = Flags.custom<bigint>({ parse: parseTimeFlag, helpValue: 'TIME' })
@@ -89,6 +90,7 @@ EXIT CODES
         hint: 'add --out DIR',
       })
     }
+    if (flags.format === 'parquet') requireProcessor('--format parquet', 'choose another format, such as csv')
     const { exportDatabase } = await import('../operations/transfer/export-database.js')
     const reporter = ProgressReporter.fromFlags(flags)
     const tempDir = mkdtempSync(join(tmpdir(), 'hyperbyte-export-'))

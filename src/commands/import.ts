@@ -14,7 +14,7 @@ import { refuseMergedPolicies } from '../cli/import/refuse-merged-policies.js'
 import { targetFlags, withTarget } from '../cli/open-target.js'
 import { resumeCommand } from '../cli/resume-command.js'
 import { runStatement } from '../client/run-statement.js'
-import { quoteName, shell } from '../engine/client.js'
+import { quoteName, requireProcessor, shell } from '../engine/client.js'
 import { coarseUnitOf, UNIT_NAMES } from '../operations/transfer/format-of-text.js'
 import { isInfluxExport } from '../operations/transfer/is-influx-export.js'
 import { isPipe } from '../operations/transfer/open-input.js'
@@ -218,6 +218,7 @@ EXIT CODES
         hint: 'leave one of them out',
       })
     }
+    if (format === 'parquet') requireProcessor('an import of Parquet', 'run it on another machine, with --host')
     const isPrecisionImplied = format === 'line' && metadata.flags['precision']?.setFromDefault === true
     if (isPrecisionImplied) for (const file of files) if (!isPipe(file)) refuseCoarseTimes(file, readStart(file))
     if (flags['schema-only'] && isTableFormat(format)) {

@@ -1,6 +1,7 @@
 /** Prints the versions that a bug report needs. */
 
 import { BaseCommand } from '../cli/base-command.js'
+import { canRunDuckdb } from '../engine/client.js'
 
 /** The version in the answers of /ping and /health. Clients choose their features by it. */
 const INFLUXDB_API = '1.8.10'
@@ -13,7 +14,7 @@ export default class Version extends BaseCommand {
 
   async run() {
     await this.parse(Version)
-    const { duckdbLibrary } = await import('../engine/index.js')
+    const duckdb = canRunDuckdb() ? (await import('../engine/index.js')).duckdbLibrary().version() : null
     const { version, platform, arch } = this.config
     const facts = {
       version,
@@ -21,10 +22,11 @@ export default class Version extends BaseCommand {
       platform,
       arch,
       influxdb_api: INFLUXDB_API,
-      duckdb: duckdbLibrary().version(),
+      duckdb,
     }
     this.log(`hyperbyte ${version}`)
-    this.log(`node ${facts.node}, ${platform} ${arch}, DuckDB ${facts.duckdb}, InfluxDB API ${INFLUXDB_API}`)
+    const shown = duckdb ?? 'unusable without AVX2 and BMI2'
+    this.log(`node ${facts.node}, ${platform} ${arch}, DuckDB ${shown}, InfluxDB API ${INFLUXDB_API}`)
     return { schema: 'hyperbyte.version/1', ...facts }
   }
 }

@@ -37,6 +37,7 @@ export {
 export { NANOSECONDS_PER, printInUnits, secondsPer, type TimeUnit } from './domain/time-units.js'
 export { eachAtOnce } from './domain/work/each-at-once.js'
 export { quoteIdentifier as quoteSqlName, quoteString as quoteSqlString } from './duckdb/quote-sql.js'
+export { canRunDuckdb, requireProcessor } from './duckdb/require-processor.js'
 export {
   AnnotatedCsvReader,
   type Annotations,

@@ -76,10 +76,10 @@ export class Guest {
     }
   }
 
-  async reboot() {
+  async reboot(options) {
     await this.run('systemd-run --quiet --on-active=3 --timer-property=AccuracySec=1 systemctl poweroff')
     await this.waitUntil(() => !this.#isRunning)
-    this.boot()
+    this.boot(options)
   }
 
   /** The guest loses its page cache. Writes that have reached the virtual disk stay. */

@@ -3,7 +3,7 @@ import { buildRelease } from '../../scripts/build-release.mjs'
 import { make } from './artifacts.mjs'
 
 const LAST_RELEASE = 'ec1af1f6'
-/** Release 0.8.0, the last one that runs without AVX2. */
+/** Release 0.8.0. Users without AVX2 had to stay there, because 0.9.0 needs it. */
 const RELEASE_WITHOUT_AVX2 = 'a592d86e'
 const POWER_CUTS = 5
 
@@ -29,8 +29,12 @@ export const SCENARIOS = {
   async processor(guest) {
     make('package')
     make('released', buildRelease(RELEASE_WITHOUT_AVX2))
-    guest.boot({ processor: 'Nehalem' })
+    guest.boot({ processor: 'qemu64' })
     await guest.run('refuse_processor')
+    await guest.reboot({ processor: 'Nehalem' })
+    await guest.run('install_without_avx2; query_without_avx2; copy_without_avx2')
+    await guest.reboot()
+    await guest.run('supervise_sql')
   },
 
   async switch(guest) {

@@ -7,7 +7,7 @@ import { createReadStream, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { QueryCall, Target } from '../../client/target.js'
-import { followLink } from '../../engine/client.js'
+import { followLink, requireProcessor } from '../../engine/client.js'
 import type { FieldType, PointColumns } from '../../engine/index.js'
 import { ParquetOutput } from '../../operations/transfer/parquet-output.js'
 import { fileFailure } from '../failure/file-failure.js'
@@ -24,6 +24,7 @@ export interface ParquetAnswerOptions {
 }
 
 export async function writeParquet(target: Target, call: QueryCall, { path, limit }: ParquetAnswerOptions) {
+  requireProcessor('--format parquet', 'choose another format, such as csv')
   const select = parseTypedSelect(call, 'parquet')
   if (path !== null) checkPath(path)
   const types = await readColumnTypes(target, select, call)

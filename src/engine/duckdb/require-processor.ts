@@ -4,17 +4,21 @@ import { existsSync, readFileSync } from 'node:fs'
 import { HyperbyteError } from '../domain/errors.js'
 
 const CPU_INFO = '/proc/cpuinfo'
-/** deploy/debian/preinst asks for the same ones. */
 const NEEDED_FLAGS = ['avx2', 'bmi2']
 
-/** Throws `unsupported`. Only Linux on x64 has the line `flags`, so other systems pass. */
-export function requireProcessor(cpuInfo = existsSync(CPU_INFO) ? readFileSync(CPU_INFO, 'latin1') : ''): void {
+/** Only Linux on x64 has the line `flags`, so other systems pass. */
+export function canRunDuckdb(cpuInfo = existsSync(CPU_INFO) ? readFileSync(CPU_INFO, 'latin1') : ''): boolean {
   const flags = /^flags\s*:(.*)/m.exec(cpuInfo)?.[1].split(' ')
-  if (flags !== undefined && !NEEDED_FLAGS.every((flag) => flags.includes(flag))) throw oldProcessorError()
+  return flags === undefined || NEEDED_FLAGS.every((flag) => flags.includes(flag))
 }
 
-export function oldProcessorError(): HyperbyteError {
-  return new HyperbyteError('unsupported', 'DuckDB needs a processor with AVX2 and BMI2, and this one lacks them', {
-    hint: 'in a virtual machine, choose the processor type host or x86-64-v3; otherwise use another machine',
-  })
+/** Throws `unsupported`. `instead` says what works without DuckDB. It is part of the message, because a server sends no hint. */
+export function requireProcessor(feature = 'DuckDB', instead = 'use another machine'): void {
+  if (!canRunDuckdb()) throw oldProcessorError(feature, instead)
+}
+
+export function oldProcessorError(feature = 'SQL', instead = 'use InfluxQL or Flux'): HyperbyteError {
+  const text = `${feature} needs a processor with AVX2 and BMI2, and this one lacks them: ${instead}`
+  const hint = 'in a virtual machine, you can choose the processor type host or x86-64-v3'
+  return new HyperbyteError('unsupported', text, { hint })
 }

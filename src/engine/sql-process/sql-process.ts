@@ -9,7 +9,7 @@ import { rm } from 'node:fs/promises'
 import { HyperbyteError } from '../domain/errors.js'
 import { QUERY_CALL_COUNT_MAX } from '../domain/work/thread-pool.js'
 import { watchProgram } from '../domain/work/watch-program.js'
-import { oldProcessorError } from '../duckdb/require-processor.js'
+import { canRunDuckdb, oldProcessorError } from '../duckdb/require-processor.js'
 import type { Answer, Control, Usage, Work } from './messages.js'
 
 const ENTRY = new URL('../../../bin/sql-process.js', import.meta.url)
@@ -77,8 +77,9 @@ export class SqlProcess {
   readonly #calls = new Map<number, Call>()
   #nextId = 0
 
-  /** Throws `unavailable` after an upgrade. The spill folder is `options.tempDir` with the id of the process appended. */
+  /** Throws `unsupported` without AVX2, and `unavailable` after an upgrade. The spill folder is `options.tempDir` with the id of the process appended. */
   constructor(open: Work & { kind: 'open' }, libraryPath: string | undefined) {
+    if (!canRunDuckdb()) throw oldProcessorError()
     if (!isProgramUnchanged()) {
       throw new HyperbyteError('unavailable', 'the program was replaced while it was running: restart it to run SQL')
     }

@@ -3,13 +3,17 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { HttpClient } from '../../client/http-client.js'
+import { canRunDuckdb } from '../../engine/client.js'
 import { duckdbLibrary, HyperbyteError, trySqlProcess } from '../../engine/index.js'
 import { type Finding, fail, ok, warn } from './finding.js'
 
 export async function checkNativeModules(): Promise<Finding> {
   try {
     await import('level')
-    return ok('native modules', `DuckDB ${duckdbLibrary().version()} and LevelDB load`)
+    return ok(
+      'native modules',
+      canRunDuckdb() ? `DuckDB ${duckdbLibrary().version()} and LevelDB load` : 'LevelDB loads',
+    )
   } catch (error) {
     return failure('native modules', error, 'install again on this machine: npm install -g hyperbyte')
   }
@@ -26,8 +30,10 @@ export async function checkSqlProcess(dataDir: string): Promise<Finding> {
 }
 
 function failure(check: string, error: unknown, usualHint: string): Finding {
-  const hint = error instanceof HyperbyteError ? error.hint : null
-  return fail(check, (error as Error).message.split('\n')[0], hint ?? usualHint)
+  const known = error instanceof HyperbyteError ? error : null
+  // On a processor that is too old for DuckDB, the server works without SQL.
+  const report = known?.code === 'unsupported' ? warn : fail
+  return report(check, (error as Error).message.split('\n')[0], known?.hint ?? usualHint)
 }
 
 export interface Address {

@@ -5,7 +5,7 @@
  * The first reading finds the series that may have a time twice. Only when there are some, a second reading sorts their rows.
  */
 
-import type { PointColumns } from '../../../engine/index.js'
+import { type PointColumns, requireProcessor } from '../../../engine/client.js'
 import type { ProgressSink } from '../../progress.js'
 import { TableFault } from '../table/cell.js'
 import type { DamagedFiles } from '../table/damaged-files.js'
@@ -77,6 +77,11 @@ async function planRepeats(
     await warnOfOverlap(ranges, spans, options)
     if (!spans.hasDoubt) return new RowFates([])
   }
+  const instead =
+    key === null && !isRanked
+      ? 'sort them by time, or add --duplicates last to keep the last row of a repeated time'
+      : 'leave out --skip-existing and --dedup-column, or run it on another machine, with --host'
+  requireProcessor('an import that has to sort its rows', instead)
   const sorter = await RowSorter.open(reading.tempDir)
   try {
     const hashes = new ValueHashes()
