@@ -10,7 +10,18 @@ const KERNEL = path.join(ROOT, 'build/kernel.wasm')
 export const STAMP = `${KERNEL}.sha256`
 // 8 MiB, of which the system provides only what is used. When the memory grows, V8 throws away all code that uses typed arrays.
 // Under `ulimit -v`, V8 reserves the maximum for each instance. With the default of 4 GiB, too little is left for its heap.
-const FLAGS = ['-O3', '--noAssert', '--runtime', 'stub', '--initialMemory', '128', '--maximumMemory', '32768']
+const FLAGS = [
+  '-O3',
+  '--noAssert',
+  '--enable',
+  'simd',
+  '--runtime',
+  'stub',
+  '--initialMemory',
+  '128',
+  '--maximumMemory',
+  '32768',
+]
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) await buildKernel()
 

@@ -164,7 +164,7 @@ export class LocalEngine implements Engine, WritePath {
     }
     const housekeeping = new Housekeeping(state, flusher, disk, new Retention(state, this.rows, holds))
     const { queryMemory } = state
-    const processes = new SqlProcesses({ ...given, queryMemory, duckdb: state.duckdbs.sqlOptions, macros: SQL_MACROS })
+    const processes = new SqlProcesses({ ...given, queryMemory, duckdb: state.sqlOptions, macros: SQL_MACROS })
     this.#sqlProcesses = processes
     const { systemMemory: own } = state.options
     const systemMemory = own && { ...own, usedBytes: () => own.usedBytes() + processes.usedBytes }
@@ -374,7 +374,7 @@ export class LocalEngine implements Engine, WritePath {
   }
 
   #stage({ authorizer, isMaintenance }: QueryRequest | FluxRequest): QueryStage {
-    const { options, duckdbs, idleness } = this.#state
+    const { options, idleness } = this.#state
     idleness.wake()
     return {
       agreement: options.agreement,
@@ -393,7 +393,6 @@ export class LocalEngine implements Engine, WritePath {
       },
       locks: this.#state.locks,
       shapes: this.#shapes,
-      watchSql: (signal, onSql) => duckdbs.duckdb.onStatement(signal, onSql),
       randomBytes: options.randomBytes,
       self: { reports: this.observe.reports, indexBytes: () => this.#indexBytes() },
     }
@@ -481,13 +480,13 @@ export class LocalEngine implements Engine, WritePath {
     await this.#housekeeping.stop()
     await this.#flusher.flushLast()
     release()
-    const { storage, duckdbs, wal, registry } = this.#state
+    const { storage, wal, registry } = this.#state
     if (!this.#state.isReadOnly)
       await this.#state.feed
         .noteStop()
         .catch((error) => this.#state.logFault('note the stop for the change feed', error))
     await storage.close()
-    for (const store of [duckdbs.duckdb, wal]) await store.close()
+    await wal.close()
     await registry.close()
     await giveToOwner(this.#state.options.dataDir)
   }

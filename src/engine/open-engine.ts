@@ -2,7 +2,7 @@
  * One data directory as a database:
  *
  *   {dataDir}/wal    WAL                      {dataDir}/meta   registry
- *   {dataDir}/data   Parquet files            {dataDir}/tmp*   DuckDB's temporary files
+ *   {dataDir}/data   Parquet files            {dataDir}/tmp*   temporary files of SQL
  *   {dataDir}/cache  parts of cold files      {dataDir}/cold   indexes of cold files
  *
  * The WAL may be on another disk instead (recovery/wal-place.ts).
@@ -22,8 +22,7 @@ import { makeDirectory } from './domain/disk/make-directory.js'
 import { makePrivateDirectory } from './domain/disk/private-directory.js'
 import { HyperbyteError } from './domain/errors.js'
 import { shell } from './domain/text/shell.js'
-import { openDuckdbs } from './duckdb/open-duckdbs.js'
-import { requireProcessor } from './duckdb/require-processor.js'
+import { prepareSql } from './duckdb/prepare-sql.js'
 import type { Engine } from './engine.js'
 import { isLevelError, translateLevelError } from './leveldb/open-leveldb.js'
 import { LocalEngine } from './local-engine.js'
@@ -53,8 +52,6 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
     const text = `${dataDir} belongs to a node of a cluster: start it with --cluster, and use --host in other commands; hyperbyte cluster forget makes it a single node`
     throw new HyperbyteError('conflict', text, { hint: 'start the node with the same --cluster address as before' })
   }
-  // Large reads need DuckDB. If it cannot run here, nothing has changed yet, and the last release still opens the directory.
-  requireProcessor()
   checkWritable(dataDir)
   await makePrivateDirectory(dataDir)
   await makeDirectory(dataFolderOf(dataDir))
@@ -64,9 +61,7 @@ export async function openEngine(options: EngineOptions): Promise<Engine> {
     // A member's other nodes have what is damaged here.
     if (options.agreement === undefined) await repairLogs(dataDir, options.nowNs(), options.log)
     const { registry, wal, reserve } = await openStores(options, opened)
-    const duckdbs = await openDuckdbs(options)
-    opened.push(duckdbs.duckdb)
-    const engine = new LocalEngine(options, { registry, wal, reserve, duckdbs })
+    const engine = new LocalEngine(options, { registry, wal, reserve, sqlOptions: await prepareSql(options) })
     opened.push(engine.rows)
     await engine.start()
     await giveToOwner(dataDir)

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import type { EngineOptions } from '../../src/engine/index.js'
 import { parseContinuousQuery } from '../../src/engine/query/continuous/due-statement.js'
 import { expectCalendarSums, ZONES } from './calendar-sums.js'
-import { BY_SQL, openTestEngine, type TestEngine } from './open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine, type TestEngine } from './open-test-engine.js'
 
 const nsOf = (time: string): bigint => BigInt(Date.parse(time)) * 1_000_000n
 const dateOf = (ns: string | bigint): string =>
@@ -19,24 +19,27 @@ test.each(ZONES)('sums by months and years in %s equal sums between explicit bou
   await expectCalendarSums(await open(), zone)
 })
 
-test('DuckDB computes the same sums from files', async () => {
-  const db = await open({ readLimits: BY_SQL })
+test('a read in file order computes the same sums', async () => {
+  const db = await open({ readLimits: IN_FILE_ORDER })
   await expectCalendarSums(db, 'America/Havana', () => db.engine.flush())
   const plan = await db.ask("EXPLAIN ANALYZE SELECT sum(v) FROM m GROUP BY time(1mo) tz('America/Havana')")
-  expect(plan.join('\n')).toContain('way: sql-aggregate')
+  expect(plan.join('\n')).toContain('way: file-order')
 })
 
-test.each([{}, { readLimits: BY_SQL }])('the first and the last bucket are cut to the timestamps', async (options) => {
-  const db = await open(options)
-  await db.write('m v=1 -9223372036854775806\nm v=2 9223372036854775806')
-  const rows = await db.ask('SELECT sum(v) FROM m WHERE time <= 9223372036854775806 GROUP BY time(200y) fill(0)')
-  expect(rows).toEqual([
-    'm | time=-9223372036854775806 sum=1',
-    `m | time=${nsOf('1770-01-01')} sum=0`,
-    'm | time=0 sum=0',
-    `m | time=${nsOf('2170-01-01')} sum=2`,
-  ])
-})
+test.each([{}, { readLimits: IN_FILE_ORDER }])(
+  'the first and the last bucket are cut to the timestamps',
+  async (options) => {
+    const db = await open(options)
+    await db.write('m v=1 -9223372036854775806\nm v=2 9223372036854775806')
+    const rows = await db.ask('SELECT sum(v) FROM m WHERE time <= 9223372036854775806 GROUP BY time(200y) fill(0)')
+    expect(rows).toEqual([
+      'm | time=-9223372036854775806 sum=1',
+      `m | time=${nsOf('1770-01-01')} sum=0`,
+      'm | time=0 sum=0',
+      `m | time=${nsOf('2170-01-01')} sum=2`,
+    ])
+  },
+)
 
 describe('queries', () => {
   let db: TestEngine

@@ -1,11 +1,10 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { BY_SQL, openTestEngine, type TestEngine } from './open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine, type TestEngine } from './open-test-engine.js'
 
 let db: TestEngine
 
 beforeEach(async () => {
-  // Everything through SQL.
-  db = await openTestEngine({ readLimits: BY_SQL })
+  db = await openTestEngine({ readLimits: IN_FILE_ORDER })
 })
 
 afterEach(() => db.remove())

@@ -8,7 +8,7 @@ import { EngineState } from '../../src/engine/state/engine-state.js'
 import { Random } from '../support/random.js'
 import { repetitions } from '../support/repetitions.js'
 import { seedsFrom } from '../support/seed.js'
-import { BY_SQL, TEST_NOW_NS, type TestEngine } from './open-test-engine.js'
+import { IN_FILE_ORDER, TEST_NOW_NS, type TestEngine } from './open-test-engine.js'
 import { TestMembers } from './test-members.js'
 import { valuesByRule, writtenValues } from './written-values.js'
 
@@ -29,7 +29,7 @@ function openMembers(): Promise<TestMembers> {
   return TestMembers.open(NODES.length, (node) => ({
     nowNs: () => TEST_NOW_NS + BigInt(node) * 30_000n + steps++ * 1000n,
     // The second one asks DuckDB for everything.
-    readLimits: node === 2 ? BY_SQL : {},
+    readLimits: node === 2 ? IN_FILE_ORDER : {},
   }))
 }
 

@@ -29,8 +29,8 @@ export interface TestEngine {
   remove(): Promise<void>
 }
 
-/** Limits with which the plan always chooses `sql` or `sql-aggregate`. */
-export const BY_SQL = {
+/** Limits with which the plan always chooses `file-order`. */
+export const IN_FILE_ORDER = {
   fewRows: 0,
   fewLookups: 0,
   fewEndLookups: 0,
@@ -38,6 +38,12 @@ export const BY_SQL = {
   locatedPlacesMax: 0,
   sparseFieldsMin: Number.POSITIVE_INFINITY,
 }
+
+/** Limits with which storage only returns rows, in file order. The operators then give a second opinion on each function. */
+export const BY_OPERATORS = { ...IN_FILE_ORDER, fewRows: Number.POSITIVE_INFINITY, searchedValuesMax: -1 }
+
+/** Limits with which a read in file order has only a few rows or totals at a time. */
+export const IN_PARTS = { partBytesMin: 0, partBytesMax: 2048 }
 
 /** Limits with which even a few rows use the result cache. */
 export const CACHE_ALL = { cachedRowsMin: 0, cachedSeriesRowsMin: 0 }

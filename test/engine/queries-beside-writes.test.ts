@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { BY_SQL, openTestEngine } from './open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine } from './open-test-engine.js'
 
 test('queries in SQL go on while writes bring fields that were not there', async () => {
-  const { ask, write, remove } = await openTestEngine({ readLimits: BY_SQL, durability: 'os_default' })
+  const { ask, write, remove } = await openTestEngine({ readLimits: IN_FILE_ORDER, durability: 'os_default' })
   try {
     for (let i = 0; i < 10; i++) {
       await write(`m${i} a=1 1`)

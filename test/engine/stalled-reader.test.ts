@@ -1,9 +1,9 @@
 import { readdir } from 'node:fs/promises'
 import { expect, onTestFinished, test } from 'vitest'
-import { BY_SQL, openTestEngine, queryRequestOf } from './open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine, queryRequestOf } from './open-test-engine.js'
 
 test('a killed query lets its files go while nobody reads its answer, and the rest of the answer is the error', async () => {
-  const db = await openTestEngine({ readLimits: BY_SQL })
+  const db = await openTestEngine({ readLimits: IN_FILE_ORDER })
   onTestFinished(() => db.remove())
   await db.write(['a', 'b', 'c', 'd'].map((host) => `m,host=${host} v=1 1`).join('\n'))
   await db.engine.flush()

@@ -27,14 +27,13 @@ test('after any history, every reader of one node agrees with the model', timeou
     'blocks',
     'cached',
     'ends',
+    'file-order',
     'first-rows',
     'kernel',
     'peaks',
     'sparse',
-    'sql',
-    'sql-aggregate',
   ])
-  expect([...searchingWays]).toEqual(expect.arrayContaining(['blocks', 'sql', 'sql-aggregate']))
+  expect([...searchingWays]).toEqual(expect.arrayContaining(['blocks', 'file-order', 'kernel']))
 })
 
 test('expiry changes no number on one node', timeoutOf(SEAM), async () => {

@@ -10,16 +10,15 @@
 
 import type { FieldType } from '../domain/field-type.js'
 import { PIECE_ROWS, type Steps } from '../domain/work/steps.js'
-import type { SqlValue } from '../duckdb/duckdb.js'
 import type { Expr } from '../influxql/ast.js'
 import type { SeriesTable } from '../metadata/series/series-table.js'
 import { originsOf, type ScanField, type ScanRequest, seriesCountOf } from '../query/scan.js'
-import { compileCondition, type FilterDialect } from '../storage/sql/compile-filter.js'
+import { compileCondition } from './compile-filter.js'
 import type { Block } from './native-format.js'
 import { encodeBlock } from './native-format.js'
 import { fieldIdOf } from './schema.js'
 import type { ExternalTable, Settings } from './server.js'
-import { floatLiteral, isIn, isInRange, stringLiteral } from './sql-text.js'
+import { floatLiteral, isIn, isInRange } from './sql-text.js'
 
 export interface Read {
   readonly source: Source
@@ -86,7 +85,7 @@ export function* selectValues(source: Source, request: ScanRequest, needsPlaces:
   let place = 0
   for (const [group, { parts }] of groups.entries()) {
     for (const { series, filter } of parts) {
-      if (!compiled.has(filter)) compiled.set(filter, compileCondition(filter!, fields, DIALECT))
+      if (!compiled.has(filter)) compiled.set(filter, compileCondition(filter!, fields))
       g.fill(group, place, place + series.length)
       k.fill(numberIn(filters, compiled.get(filter) ?? null), place, place + series.length)
       for (const ordinal of series) {
@@ -211,15 +210,6 @@ export function isReadBy(ids: FieldIds, fields: readonly ScanField[]): string {
     ([isReadable, some]) => `${isOneOf(ids, some)} AND ${isReadable}`,
   )
   return `(${byType.join(' OR ') || 'false'})`
-}
-
-const DIALECT: FilterDialect = {
-  literal: (value: SqlValue) => {
-    if (typeof value === 'string') return stringLiteral(value)
-    return typeof value === 'number' ? floatLiteral(value) : `toInt64(${value})`
-  },
-  // ClickHouse's RE2 lets a dot match a line break by default.
-  match: (column, source) => `match(${column}, ${stringLiteral(`(?-s)${source}`)})`,
 }
 
 /** A null is a filter that SQL cannot express. */

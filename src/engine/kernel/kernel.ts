@@ -75,7 +75,16 @@ export interface Kernel {
   ): number
   fillSteps(target: number, count: number, first: bigint, step: bigint): void
   widen(values: number, size: number, count: number, target: number): void
-  findBuckets(times: number, count: number, starts: number, bucketCount: number, runs: number): void
+  findBuckets(times: number, count: number, starts: number, bucketCount: number, runs: number): number
+  findCells(
+    times: number,
+    groups: number,
+    count: number,
+    starts: number,
+    bucketCount: number,
+    presence: number,
+    runs: number,
+  ): number
   findStepBuckets(
     first: bigint,
     step: bigint,
@@ -84,7 +93,7 @@ export interface Kernel {
     starts: number,
     bucketCount: number,
     runs: number,
-  ): void
+  ): number
   foldRows(kind: number, values: number, size: number, presence: number, totals: number): void
   gatherRows(values: number, size: number, presence: number, target: number): number
   compareRows(passing: number, values: number, size: number, count: number, literal: number, target: number): void

@@ -1,6 +1,5 @@
 /**
- * Decodes numbers of a Parquet column chunk without DuckDB: for a few columns this takes less time than DuckDB needs to plan a
- * statement and hand over the result. It reads the files of every version of this program. `FileLayout` tells which chunks it knows.
+ * Decodes the numbers of a Parquet column chunk. It reads the files of every version of this program, also those that DuckDB has written.
  */
 
 import { validityWordCount } from '../domain/columns/column.js'

@@ -8,6 +8,7 @@ import { withRoom } from '../domain/collections/with-room.js'
 import type { Column, ColumnType, SparseColumn } from '../domain/columns/column.js'
 import { emptyValues } from '../domain/columns/empty-column.js'
 import { halvesOf } from '../domain/columns/halves-of.js'
+import { finish } from '../domain/work/steps.js'
 import { decodePages, pageReader, type UnpackedPage } from './decode-chunk.js'
 import { findTexts, makeTexts } from './decode-texts.js'
 import type { Unpack } from './open-codecs.js'
@@ -33,7 +34,7 @@ const levels = new ByteWriter(16)
 
 export function decodeSparse(chunk: Uint8Array, unpack: Unpack, type: ColumnType, rowCount: number): SparseColumn {
   const { rows, count, nextPage } = dropNulls(pageReader(chunk, unpack), rowCount)
-  const values = type === 'string' ? makeTexts(findTexts(nextPage, count)).slice() : emptyValues(type, count)
+  const values = type === 'string' ? makeTexts(finish(findTexts(nextPage, count))).slice() : emptyValues(type, count)
   if (!Array.isArray(values)) decodePages(nextPage, { values, validity: null })
   return { rows, column: { type, values, validity: null } as Column }
 }
@@ -41,7 +42,7 @@ export function decodeSparse(chunk: Uint8Array, unpack: Unpack, type: ColumnType
 export function decodeWords(chunk: Uint8Array, unpack: Unpack, type: ColumnType, rowCount: number): WordColumn {
   if (type === 'string') {
     const { rows, count, nextPage } = dropNulls(pageReader(chunk, unpack), rowCount)
-    const { bytes, bounds } = findTexts(nextPage, count)
+    const { bytes, bounds } = finish(findTexts(nextPage, count))
     return { halves: new Int32Array(bounds.buffer), rows, texts: bytes }
   }
   const { rows, column } = decodeSparse(chunk, unpack, type, rowCount)

@@ -1,9 +1,10 @@
 /**
- * Decodes the strings of a Parquet column chunk without DuckDB. The kernel decodes a number for each string: its place in the chunk's
+ * Decodes the strings of a Parquet column chunk. The kernel decodes a number for each string: its place in the chunk's
  * dictionary, or its length. In the second case, the bytes of all strings follow each other at the end of the page.
  */
 
 import { isValid } from '../domain/columns/column.js'
+import type { Steps } from '../domain/work/steps.js'
 import { KERNEL_START, place, placeValues } from '../kernel/kernel.js'
 import { decodePage, type NumberColumn, pageReader, type UnpackedPage } from './decode-chunk.js'
 import { ENCODING } from './format.js'
@@ -41,16 +42,19 @@ export class PackedTexts {
   }
 
   slice(from = 0, to = this.length): string[] {
-    const bounds = this.#bounds
     const texts: string[] = []
-    for (let row = from; row < to; row++) texts.push(this.#bytes.toString('utf8', bounds[2 * row], bounds[2 * row + 1]))
+    for (let row = from; row < to; row++) texts.push(this.at(row))
     return texts
+  }
+
+  at(row: number): string {
+    return this.#bytes.toString('utf8', this.#bounds[2 * row], this.#bounds[2 * row + 1])
   }
 }
 
-/** Throws when the chunk is something else than expected. */
-export function decodeTexts(chunk: Uint8Array, unpack: Unpack, rowCount: number): TextColumn {
-  const found = findTexts(pageReader(chunk, unpack), rowCount)
+/** Decodes a page in each step. Throws when the chunk is something else than expected. */
+export function* decodeTexts(chunk: Uint8Array, unpack: Unpack, rowCount: number): Steps<TextColumn> {
+  const found = yield* findTexts(pageReader(chunk, unpack), rowCount)
   return { type: 'string', values: makeTexts(found), validity: found.validity }
 }
 
@@ -68,13 +72,14 @@ export interface FoundTexts {
 }
 
 /** As `decodeTexts`, without making strings. */
-export function findTexts(nextPage: () => UnpackedPage, rowCount: number): FoundTexts {
+export function* findTexts(nextPage: () => UnpackedPage, rowCount: number): Steps<FoundTexts> {
   const numbers = { values: new Int32Array(rowCount), validity: null as Uint32Array | null }
   const bounds = new Uint32Array(2 * rowCount)
   const pages: Buffer[] = []
   let dictionary: number[] = []
   let textCount = 0
   for (let row = 0, offset = 0; row < rowCount; offset += pages.at(-1)!.length) {
+    if (pages.length > 0) yield null
     const page = nextPage()
     // A copy, because the next page overwrites this one.
     const bytes = Buffer.from(page.bytes)

@@ -1,7 +1,6 @@
-/** Where the column chunks of one of our Parquet files are, which of them we can decode, and their bounds. It comes from the footer. */
+/** Where the column chunks of one of our Parquet files are, and their bounds. It comes from the footer. */
 
 import { KERNEL_START, kernel, kernelBytes, place, placeAfter } from '../kernel/kernel.js'
-import { CODEC, ENCODING, PHYSICAL_TYPE } from './format.js'
 import { SERIES_COLUMN, TIME_COLUMN } from './name-columns.js'
 import type { SectorSums } from './sector-sums.js'
 
@@ -17,20 +16,10 @@ const FOOTER_CHUNK_BYTES_MIN = 20
 /** A column's name, and its description once a query has asked for it. */
 const COLUMN_BYTES = 256
 
-const KNOWN_CODECS = maskOf(Object.values(CODEC))
-const NUMBER_TYPES = maskOf([PHYSICAL_TYPE.boolean, PHYSICAL_TYPE.int64, PHYSICAL_TYPE.double])
-const COMMON_ENCODINGS = [ENCODING.plain, ENCODING.plainDictionary, ENCODING.rle, ENCODING.rleDictionary]
-const NUMBER_ENCODINGS = maskOf([...COMMON_ENCODINGS, ENCODING.deltaBinaryPacked, ENCODING.byteStreamSplit])
-const TEXT_ENCODINGS = maskOf([...COMMON_ENCODINGS, ENCODING.deltaLengthByteArray])
-/** Longer chunks of strings would hold the event loop for more than about ten milliseconds. */
-const TEXT_BYTES_MAX = 6 * 2 ** 20
-
 /** Each array has one entry for each row group. */
 export interface ColumnChunks {
   /** Among the columns of the file. */
   readonly position: number
-  /** Whether `decodeChunk` or `decodeTexts` can read all of them. */
-  readonly isDecoded: boolean
   /** The first byte of each chunk. */
   readonly offsets: readonly number[]
   readonly byteCounts: readonly number[]
@@ -129,6 +118,10 @@ export class FileLayout {
     return sum
   }
 
+  unpackedBytesOf(name: string, group: number): number {
+    return this.#chunks.getUint32((group * this.columnCount + this.column(name).position) * CHUNK_BYTES + 12, true)
+  }
+
   /** The file must have the column. */
   column(name: string): ColumnChunks {
     const known = this.#columns.get(name)!
@@ -149,7 +142,6 @@ function readColumn(chunks: DataView, first: number, step: number): ColumnChunks
   const max = new Array<bigint>(groupCount)
   let unpackedByteCount = 0
   let valueCount = 0
-  let isDecoded = true
   let isBounded = true
   for (let group = 0; group < groupCount; group++) {
     const at = (first + group * step) * CHUNK_BYTES
@@ -158,18 +150,12 @@ function readColumn(chunks: DataView, first: number, step: number): ColumnChunks
     min[group] = chunks.getBigInt64(at + 24, true)
     max[group] = chunks.getBigInt64(at + 32, true)
     codecs[group] = chunks.getInt32(at + 44, true)
-    const unpacked = chunks.getUint32(at + 12, true)
-    const type = chunks.getInt32(at + 40, true)
-    const isText = type === PHYSICAL_TYPE.byteArray && unpacked <= TEXT_BYTES_MAX
-    const unknownEncodings = chunks.getInt32(at + 48, true) & ~(isText ? TEXT_ENCODINGS : NUMBER_ENCODINGS)
-    unpackedByteCount += unpacked
+    unpackedByteCount += chunks.getUint32(at + 12, true)
     valueCount += chunks.getUint32(at + 16, true) - chunks.getUint32(at + 20, true)
-    isDecoded &&= isIn(KNOWN_CODECS, codecs[group]) && (isText || isIn(NUMBER_TYPES, type)) && unknownEncodings === 0
     isBounded &&= chunks.getInt32(at + 52, true) === 1
   }
   return {
     position: first,
-    isDecoded,
     offsets,
     byteCounts,
     codecs,
@@ -177,12 +163,4 @@ function readColumn(chunks: DataView, first: number, step: number): ColumnChunks
     valueCount,
     bounds: isBounded ? { min, max } : null,
   }
-}
-
-function maskOf(numbers: readonly number[]): number {
-  return numbers.reduce((mask, number) => mask | (1 << number), 0)
-}
-
-function isIn(mask: number, number: number): boolean {
-  return (mask & (1 << number)) !== 0
 }

@@ -16,7 +16,7 @@ import { withStamp } from '../domain/stamp-field.js'
 import type { TableShard } from '../domain/table-shard.js'
 import { ALL_TIME, isInside, type TimeRange } from '../domain/time-range.js'
 import { MemoryBudget } from '../domain/work/memory-budget.js'
-import type { Duckdbs } from '../duckdb/open-duckdbs.js'
+import type { DuckdbOptions } from '../duckdb/duckdb.js'
 import { checkBatch, type WritePolicy } from '../metadata/check-batch.js'
 import type { FieldTypes } from '../metadata/field-types.js'
 import { removalsAfter } from '../metadata/row-removals.js'
@@ -49,13 +49,13 @@ export interface EngineStores {
   readonly registry: Registry
   readonly wal: Wal
   readonly reserve: Reserve
-  readonly duckdbs: Duckdbs
+  readonly sqlOptions: DuckdbOptions
 }
 
 export class EngineState extends EngineMetadata implements FileState {
   readonly wal: Wal
   readonly reserve: Reserve
-  readonly duckdbs: Duckdbs
+  readonly sqlOptions: DuckdbOptions
   /** load-state.ts replaces the empty one. */
   storage: Storage
   readonly commits: FileCommits
@@ -73,11 +73,11 @@ export class EngineState extends EngineMetadata implements FileState {
   readonly registryPlace: StorePlace
   readonly #cold: ColdOptions | undefined
 
-  constructor(options: EngineOptions, { registry, wal, reserve, duckdbs }: EngineStores) {
+  constructor(options: EngineOptions, { registry, wal, reserve, sqlOptions }: EngineStores) {
     super(options, registry)
     this.wal = wal
     this.reserve = reserve
-    this.duckdbs = duckdbs
+    this.sqlOptions = sqlOptions
     this.registryPlace = StorePlace.ofLevelDb('the registry', path.join(options.dataDir, 'meta'))
     this.queryMemory = new MemoryBudget(options.queryMemoryBytesMax ?? Number.POSITIVE_INFINITY, options.memoryPool)
     this.damages = new DamageBook({ store: registry, nowNs: options.nowNs, log: options.log })
@@ -206,7 +206,6 @@ export class EngineState extends EngineMetadata implements FileState {
     return new Storage(
       {
         dataDir: dataFolderOf(this.options.dataDir),
-        ...this.duckdbs,
         columnCacheBytesMax,
         queryMemory: this.queryMemory,
         readLimits: { ...READ_LIMITS, ...readLimits },

@@ -2,7 +2,6 @@
 
 import type { DamageBook } from '../damage/damage-book.js'
 import type { FileDamages } from '../damage/file-damages.js'
-import type { Duckdbs } from '../duckdb/open-duckdbs.js'
 import type { Storage } from '../storage/storage.js'
 import type { DirectoryLayout } from './directory-layout.js'
 import type { Metadata } from './engine-metadata.js'
@@ -12,7 +11,6 @@ export interface FileState extends Metadata {
   readonly storage: Storage
   readonly layout: DirectoryLayout
   readonly commits: FileCommits
-  readonly duckdbs: Duckdbs
   /** Stored points that are lost or unreadable. */
   readonly damages: DamageBook
   readonly fileDamages: FileDamages

@@ -1,43 +1,28 @@
 /**
- * The rows in memory: the memtable that takes writes, the memtables that wait to be flushed, and copies of their rows
- * that queries have put into DuckDB. A memtable keeps its rows until its files are visible. Rows and copies that a
- * query has pinned stay longer.
+ * The rows in memory: the memtable that takes writes, and the memtables that wait to be flushed. A memtable keeps its rows until its
+ * files are visible. Rows that a query has pinned stay longer.
  */
 
 import { assert } from '../domain/errors.js'
 import type { TimeRange, TimeSpan } from '../domain/time-range.js'
 import { coversSpan, type Tombstone, touchesSpan } from '../domain/tombstone.js'
-import type { Duckdb } from '../duckdb/duckdb.js'
 import { Memtable } from '../memtable/memtable.js'
 import { MemtableTable, type TableContent } from '../memtable/memtable-table.js'
-import type { SeriesTable } from '../metadata/series/series-table.js'
 import { hasVisibleRow, hasVisibleRowIn } from './blocks/read-memtable-series.js'
 import { Pins } from './pins.js'
 import type { MemtableSource } from './source-set.js'
-import { StagedTable } from './sql/staged-table.js'
 import type { TableState } from './table-state.js'
 import { spansOverlap } from './time-span.js'
 
-export interface GenerationsOptions {
-  /** Has the copies that queries need. */
-  readonly duckdb: Duckdb
-  readonly monotonicMs: () => number
-  readonly seriesTableOf: (database: string) => SeriesTable
-  readonly nextTableName: () => string
-  readonly pause: () => Promise<void>
-  readonly logFault: (action: string, error: unknown) => void
-}
-
 export class Generations {
-  readonly #options: GenerationsOptions
-  readonly #staged = new Map<MemtableTable, StagedTable>()
-  readonly #pins = new Pins<StagedTable>()
+  readonly #monotonicMs: () => number
+  readonly #pins = new Pins<MemtableTable>()
   #current: Memtable
   #frozen: readonly Memtable[] = []
   #nextNumber = 0
 
-  constructor(options: GenerationsOptions) {
-    this.#options = options
+  constructor(monotonicMs: () => number) {
+    this.#monotonicMs = monotonicMs
     this.#current = this.#begin()
   }
 
@@ -89,12 +74,13 @@ export class Generations {
   forgetOldest(memtable: Memtable): void {
     assert(this.#frozen[0] === memtable, 'memtables are flushed in order')
     this.#frozen = this.#frozen.slice(1)
-    for (const rows of memtable.tables.values()) this.#retire(rows, (table) => table.free())
+    for (const rows of memtable.tables.values()) this.#retire(rows)
   }
 
   /** Removes the table's rows. */
   drop(key: string): void {
-    for (const memtable of this.#all()) this.#dropRows(memtable, key)
+    // A flush may still read these rows, so they are left to the garbage collector.
+    for (const memtable of this.#all()) memtable.drop(key)
   }
 
   /** Hides rows. If no row of a memtable part remains, removes the part at once. */
@@ -102,7 +88,7 @@ export class Generations {
     for (const memtable of this.#all()) {
       const rows = memtable.tables.get(key)
       if (rows === undefined || rows.span === null || !touchesSpan(tombstone, rows.span)) continue
-      if (tombstone.seriesIds === null && coversSpan(tombstone, rows.span)) this.#dropRows(memtable, key)
+      if (tombstone.seriesIds === null && coversSpan(tombstone, rows.span)) memtable.drop(key)
       else memtable.hide(key, tombstone)
     }
   }
@@ -133,18 +119,17 @@ export class Generations {
     return this.#rowsOf(table.key).map((rows) => ({
       kind: 'memtable',
       rows,
-      staged: this.#stagedTable(table, rows),
       rowCount: rows.rowCount,
       fields: [...rows.fields],
       hidden: rows.hidden,
     }))
   }
 
-  /** Keeps the rows and their copies in DuckDB until the returned function is called. */
+  /** Keeps the rows until the returned function is called. */
   pin(sources: readonly MemtableSource[]): () => void {
-    const staged = sources.map((source) => source.staged)
-    this.#pins.pin(staged)
-    return () => this.#pins.unpin(staged)
+    const tables = sources.map(({ rows }) => rows)
+    this.#pins.pin(tables)
+    return () => this.#pins.unpin(tables)
   }
 
   /** Whether the table has any visible row in the range. */
@@ -176,33 +161,10 @@ export class Generations {
   }
 
   #begin(): Memtable {
-    return new Memtable(this.#nextNumber++, this.#options.monotonicMs())
+    return new Memtable(this.#nextNumber++, this.#monotonicMs())
   }
 
-  #dropRows(memtable: Memtable, key: string): void {
-    const rows = memtable.tables.get(key)
-    memtable.drop(key)
-    // A flush may still read these rows, so they are left to the garbage collector.
-    if (rows !== undefined) this.#retire(rows, () => {})
-  }
-
-  #stagedTable({ name }: TableState, rows: MemtableTable): StagedTable {
-    let staged = this.#staged.get(rows)
-    if (staged === undefined) {
-      const { duckdb, seriesTableOf, nextTableName, pause } = this.#options
-      staged = new StagedTable(nextTableName(), duckdb, rows, seriesTableOf(name.database), pause)
-      this.#staged.set(rows, staged)
-    }
-    return staged
-  }
-
-  /** Drops the table's copy in DuckDB when no query has it pinned, and then calls `onUnused`. */
-  #retire(rows: TableContent, onUnused: (rows: MemtableTable) => void): void {
-    if (!(rows instanceof MemtableTable)) return
-    const staged = this.#staged.get(rows)
-    if (staged === undefined) return void onUnused(rows)
-    this.#staged.delete(rows)
-    const fault = (error: unknown): void => this.#options.logFault('drop a staged table', error)
-    this.#pins.retire(staged, () => void staged.drop().then(() => onUnused(rows), fault))
+  #retire(rows: TableContent): void {
+    if (rows instanceof MemtableTable) this.#pins.retire(rows, () => rows.free())
   }
 }

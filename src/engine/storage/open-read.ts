@@ -1,7 +1,6 @@
 /** A read whose sources are pinned, and reads of parts of its range. All parts see the same rows, whatever is written meanwhile. */
 
 import type { EndSignal } from '../domain/work/ending.js'
-import type { CoversSeries } from '../metadata/tag-index/series-index.js'
 import type { OnPlan, ScanRequest } from '../query/scan.js'
 import type { BlockContext } from './blocks/lookup-batch.js'
 import { narrowRange } from './plan/narrow-range.js'
@@ -10,8 +9,6 @@ import { type SourceSet, selectSources } from './source-set.js'
 
 export interface OpenRead {
   readonly set: SourceSet
-  /** Whether a request has all series that may have rows in `set`. */
-  readonly coversSeries: CoversSeries
   readonly groups: GroupSurvey
   readonly context: BlockContext
   readonly signal: EndSignal
@@ -48,10 +45,5 @@ export async function* readSpan<R extends ScanRequest, T>(
   if (set.sources.length === 0) return
   const groups = await surveyGroups(part.groups, read.context.pause)
   const onPlan: OnPlan = (plan) => read.onPlan?.({ ...plan, reason: `in a span from the near end, ${plan.reason}` })
-  const releases: OpenRead['releases'] = []
-  try {
-    yield* await readNarrowed(part, { ...read, set, groups, onPlan, releases }, run)
-  } finally {
-    for (const release of releases) release()
-  }
+  yield* await readNarrowed(part, { ...read, set, groups, onPlan }, run)
 }

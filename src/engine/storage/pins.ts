@@ -1,5 +1,5 @@
 /**
- * Delays the removal of things that queries use. A removed file or staged table stays until the last query that pinned
+ * Delays the removal of things that queries use. A removed file or memtable stays until the last query that pinned
  * it has ended.
  */
 

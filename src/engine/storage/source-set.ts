@@ -13,7 +13,6 @@ import type { HiddenRows, MemtableTable } from '../memtable/memtable-table.js'
 import type { FileColumn } from '../registry/column-list.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { Member } from '../registry/file-members.js'
-import type { StagedTable } from './sql/staged-table.js'
 import { clipSpan, reachesInto, unionSpans } from './time-span.js'
 
 export interface FileSource {
@@ -30,7 +29,6 @@ export interface FileSource {
 export interface MemtableSource {
   readonly kind: 'memtable'
   readonly rows: MemtableTable
-  readonly staged: StagedTable
   /** Rows from this index on came after the query began. */
   readonly rowCount: number
   /** The fields of these rows. Later rows may have others. */

@@ -10,7 +10,6 @@ import type { TableName } from '../domain/table-name.js'
 import type { TableShard } from '../domain/table-shard.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { MemoryBudget } from '../domain/work/memory-budget.js'
-import type { Duckdb } from '../duckdb/duckdb.js'
 import type { SeriesTable } from '../metadata/series/series-table.js'
 import type { CoversSeries } from '../metadata/tag-index/series-index.js'
 import type { Compression } from '../parquet/compression.js'
@@ -26,8 +25,6 @@ import type { FileIdentity, FilesWriter } from './write/files-writer.js'
 
 export interface StorageOptions {
   readonly dataDir: string
-  /** Answers queries. */
-  readonly duckdb: Duckdb
   readonly columnCacheBytesMax: number
   /** For results that must be kept in memory before they can be returned. */
   readonly queryMemory: MemoryBudget
@@ -75,8 +72,6 @@ export interface StorageParts {
   readonly fileReader: FileReader
   readonly resultCache: ResultCache
   readonly filesWriter: FilesWriter
-  /** Returns a name for a table inside DuckDB. */
-  readonly nextTableName: () => string
   /** Lets the event loop run if the last pause was more than a few milliseconds ago. */
   readonly pause: () => Promise<void>
 }

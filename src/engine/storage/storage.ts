@@ -16,7 +16,6 @@ import type { Memtable } from '../memtable/memtable.js'
 import type { FileLayout } from '../parquet/file-layout.js'
 import { type FileEntry, isShared } from '../registry/file-entry.js'
 import type { TombstoneEntry } from '../registry/tombstone-entry.js'
-import { OWN_TABLE_PREFIX } from '../sql-process/sql-lease.js'
 import type { CachedPiece } from './blocks/cached-piece.js'
 import { ColumnCache } from './blocks/column-cache.js'
 import type { TableUse } from './blocks/column-use.js'
@@ -404,7 +403,7 @@ export class Storage {
   }
 
   #makeParts(options: StorageOptions, tables: Tables, firstFileId: number): StorageParts {
-    const { dataDir, duckdb, log, monotonicMs, seriesTableOf, fileFaults, isMember, onRemoved } = options
+    const { dataDir, log, monotonicMs, fileFaults, isMember, onRemoved } = options
     const emptied = new EmptiedFolders(options.nowMs)
     const files: StoredFiles = new StoredFiles({
       dataDir,
@@ -428,19 +427,15 @@ export class Storage {
       forget: (file) => this.#cache.forget(file),
       cold: options.cold,
     })
-    let tableNumber = 0
-    const nextTableName = (): string => `${OWN_TABLE_PREFIX}${tableNumber++}`
     const { ofReads: pause, ofBackground } = makePauses(
       monotonicMs,
       () => this.#awaitedCount > 0 || this.frozenCount > 1,
     )
-    const fileReader = new FileReader(this.#cache, { duckdb, files, pause })
-    const logFault = (action: string, error: unknown): void =>
-      log.error(`could not ${action}`, { error: error instanceof Error ? error.message : String(error) })
+    const fileReader = new FileReader(this.#cache, { files, pause })
     return {
       options,
       tables,
-      generations: new Generations({ duckdb, monotonicMs, seriesTableOf, nextTableName, pause, logFault }),
+      generations: new Generations(monotonicMs),
       files,
       fileReader,
       resultCache: new ResultCache(this.#cache),
@@ -457,7 +452,6 @@ export class Storage {
         mergeBytesMax: options.mergeBytesMax,
         compression: options.compression,
       }),
-      nextTableName,
       pause,
     }
   }

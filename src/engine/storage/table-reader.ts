@@ -1,9 +1,9 @@
 /**
  * Reads stored rows from memtables and files together: pins the sources, plans the read, and runs the plan. A read sees every
- * row that was stored before it began. The block reader verifies what it reads. Reads by SQL verify all files first.
+ * row that was stored before it began. The block reader verifies what it reads. A relation for SQL verifies all files first.
  * Both fetch what they need of cold files before they begin.
  *
- * `plan/plan-read.ts` chooses our own decoder in `blocks`, or DuckDB in `sql`. For single pages, read `parquet/page-index.ts`,
+ * `plan/plan-read.ts` chooses to read series by series in `blocks`, or as the rows are stored in `file-order`. For single pages, read `parquet/page-index.ts`,
  * `choose-pages.ts`, `lookup-batch.ts`, `page-reader.ts` and `read-parts.ts`. For cold files, read `fetch-ahead.ts`, `cold-files.ts`,
  * `thin-copies.ts`, `cold-objects.ts` and `tier/object-requests.ts`.
  */
@@ -31,7 +31,7 @@ import type {
 } from '../query/scan.js'
 import { bytesIn, type FileEntry, isCold } from '../registry/file-entry.js'
 import { findMember } from '../registry/file-members.js'
-import { aggregateEnds, endsOfRows } from './blocks/aggregate-ends.js'
+import { aggregateEnds } from './blocks/aggregate-ends.js'
 import { aggregateInKernel } from './blocks/aggregate-in-kernel.js'
 import { findDisorder } from './blocks/find-disorder.js'
 import { findPresent, hasEndIn } from './blocks/find-present.js'
@@ -44,10 +44,12 @@ import { measureDensity } from './blocks/sparse/measure-density.js'
 import { findVisibleSeries, hasVisibleRows } from './blocks/visible-series.js'
 import type { OpenedFiles } from './cold/cold-reads.js'
 import { visibleColdSeries } from './cold/cold-series.js'
-import { fetchAhead, fetchLayouts, neededColumns } from './cold/fetch-ahead.js'
+import { fetchAhead, fetchFirstBlocks, neededColumns } from './cold/fetch-ahead.js'
 import { growingRanges } from './cold/growing-ranges.js'
 import { digestFiles } from './digest/digest-files.js'
 import type { DigestQuery } from './digest/digest-rows.js'
+import { aggregateInFileOrder, scanInFileOrder } from './file-order/read-in-file-order.js'
+import type { WalkContext } from './file-order/walk-sources.js'
 import { type OpenRead, type Results, readNarrowed, readSpan } from './open-read.js'
 import { NO_WAIT } from './pacer.js'
 import { PinnedTables } from './pinned-tables.js'
@@ -81,11 +83,8 @@ import {
   selectSources,
   spanOf,
 } from './source-set.js'
-import { aggregateBySql } from './sql/aggregate-by-sql.js'
 import { keepIfEnough, type OpenRelation, openRelation, type RelationRequest } from './sql/open-relation.js'
-import { scanInParts } from './sql/scan-in-parts.js'
-import { IN_LIST_MAX, listSeriesIds, type SelectionContext } from './sql/series-selection.js'
-import { type UsedColumns, usedChunks } from './sql/used-chunks.js'
+import { IN_LIST_MAX, type UsedColumns, usedChunks } from './sql/used-chunks.js'
 import type { StorageParts } from './storage-parts.js'
 import type { TableState } from './table-state.js'
 
@@ -321,7 +320,7 @@ export class TableReader implements Scanner {
   }
 
   #coldSeries(source: FileSource, isAsked: (id: bigint) => boolean): Promise<bigint[] | null> {
-    return visibleColdSeries(this.#parts.files.cold!, this.#parts.options.duckdb, source, isAsked)
+    return visibleColdSeries(this.#parts.files.cold!, this.#parts, source, isAsked)
   }
 
   /** Whether memory has any row of the table in the range. */
@@ -371,16 +370,13 @@ export class TableReader implements Scanner {
     onPlan: OnPlan | undefined,
     open: (read: OpenRead) => Results<T> | Promise<Results<T>>,
   ): AsyncGenerator<T> {
-    const { files, options } = this.#parts
     const { set, release } = this.#open(request.table, request.range)
     const releases = [release]
     try {
       if (set.sources.length === 0 || request.groups.length === 0) return
-      const coversSeries = this.#watchSeries(request.table)
       const context = this.#contextOf(request.table, signal)
       yield* await open({
         set,
-        coversSeries,
         groups: survey ?? (await surveyGroups(request.groups, context.pause)),
         context,
         signal,
@@ -388,7 +384,7 @@ export class TableReader implements Scanner {
         releases,
       })
     } catch (error) {
-      throw await files.explain(filesOf(set), options.duckdb.explain(error))
+      throw await this.#parts.files.explain(filesOf(set), error)
     } finally {
       for (const each of releases) each()
     }
@@ -409,11 +405,17 @@ export class TableReader implements Scanner {
     }
   }
 
+  #forWalk(context: BlockContext, signal: EndSignal): WalkContext {
+    const { cold } = this.#parts.files
+    return {
+      ...context,
+      fetchFirst: async (places) =>
+        cold ? await fetchFirstBlocks(context.reader, cold, places, signal) : places.length,
+    }
+  }
+
   #searchEnds(request: AggregateRequest, read: OpenRead, search: SearchPlan): AsyncIterable<GroupAggregates> {
-    const aggregate = async (part: AggregateRequest, ofPart: OpenRead) =>
-      isWorthAggregating(part, this.#factsOf(part, ofPart.set, ofPart.groups), this.#parts.options.readLimits)
-        ? await this.#aggregate(part, ofPart, {})
-        : endsOfRows(await this.#scan(part, ofPart), part)
+    const aggregate = (part: AggregateRequest, ofPart: OpenRead) => this.#aggregate(part, ofPart, {})
     return searchEnds(request, this.#spansOf(request, read, search), (part) => readSpan(part, read, aggregate))
   }
 
@@ -422,7 +424,7 @@ export class TableReader implements Scanner {
     const isCached = async (touched: SourceSet, range: TimeRange): Promise<boolean> => {
       const part = { ...request, range }
       const facts = this.#factsOf(part, touched, groups)
-      if (facts.sources.hasColdFiles || planScan(part, facts, limits).kind === 'sql') return false
+      if (facts.sources.hasColdFiles || planScan(part, facts, limits).kind === 'file-order') return false
       const rowBytes = 8 * part.fields.length + (await weighStrings(context.reader, touched, part.fields))
       if (facts.sources.fileRowCount * facts.sources.share * rowBytes <= facts.memory.cacheBytes) return true
       const { decodedRowCount } = await estimateBlocks(context, touched, part)
@@ -433,8 +435,8 @@ export class TableReader implements Scanner {
   }
 
   async #scan(request: ScanRequest, read: OpenRead): Promise<AsyncIterable<GroupRows>> {
-    const { set, groups, signal } = read
-    const { queryMemory, readLimits, monotonicMs } = this.#parts.options
+    const { set, signal } = read
+    const { queryMemory } = this.#parts.options
     const { plan, context } = await this.#plan(request, read, planScan)
     switch (plan.kind) {
       case 'first-rows':
@@ -443,18 +445,8 @@ export class TableReader implements Scanner {
         return scanPeaks(context, set, request, plan.peak)
       case 'blocks':
         return scanBlocks(context, set, request, plan, queryMemory.of(signal))
-      case 'sql': {
-        const staged = await this.#stage(request, read)
-        if (request.fields.some(({ type }) => type === 'string'))
-          await fetchLayouts(context.reader, coldFilesOf(set), signal)
-        const parts = {
-          seriesCount: this.#seriesCountOf(request),
-          stringBytes: await weighStrings(context.reader, set, request.fields),
-          partBytesMin: readLimits.sqlPartBytesMin,
-          monotonicMs,
-        }
-        return scanInParts({ ...parts, ...staged.context }, staged.set, request, groups, signal)
-      }
+      case 'file-order':
+        return scanInFileOrder(this.#forWalk(context, signal), set, request, plan, queryMemory.of(signal))
     }
   }
 
@@ -463,19 +455,18 @@ export class TableReader implements Scanner {
     read: OpenRead,
     known: KnownFacts,
   ): Promise<AsyncIterable<GroupAggregates>> {
-    const { set, groups, signal } = read
+    const { set, signal } = read
+    const memory = this.#parts.options.queryMemory.of(signal)
     const { plan, context } = await this.#plan(request, read, planAggregate, known)
     switch (plan.kind) {
       case 'sparse':
-        return aggregateSparse(context, set, request, plan, this.#parts.options.queryMemory.of(signal))
+        return aggregateSparse(context, set, request, plan, memory)
       case 'ends':
         return aggregateEnds(context, set, request)
       case 'kernel':
-        return aggregateInKernel(context, set, request, plan, this.#parts.options.queryMemory.of(signal))
-      case 'sql-aggregate': {
-        const staged = await this.#stage(request, read)
-        return aggregateBySql(staged.context, staged.set, request, groups, read.coversSeries, signal)
-      }
+        return aggregateInKernel(context, set, request, plan, memory)
+      case 'file-order':
+        return aggregateInFileOrder(this.#forWalk(context, signal), set, request, plan, memory)
     }
   }
 
@@ -526,14 +517,12 @@ export class TableReader implements Scanner {
   }
 
   #memoryFacts(): MemoryFacts {
-    const { duckdb, queryMemory } = this.#parts.options
+    const { queryMemory } = this.#parts.options
     return {
       cacheBytes: this.#parts.fileReader.scanByteCountMax,
       heldBytes: this.#heldBytes,
-      // The other half stays for the operators, which have no other way.
+      // The other half stays for the operators.
       freeBytes: queryMemory.byteCountMax / 2 - queryMemory.heldBytes,
-      sqlBytes: duckdb.memoryBytesMax,
-      sqlThreadCount: duckdb.threadCount,
     }
   }
 
@@ -548,25 +537,6 @@ export class TableReader implements Scanner {
   /** Call it without a pause after `#open`, so that it knows of all series in those sources. */
   #watchSeries(table: TableName): CoversSeries {
     return this.#pinned?.coversSeriesOf(table) ?? this.#parts.options.watchSeries(table)
-  }
-
-  /** Opens the files, and copies memtable rows to DuckDB. Only reads by SQL need this. */
-  async #stage(
-    { fields, groups }: ScanRequest,
-    { set, groups: survey, signal, releases, context: { seriesTable, pause } }: OpenRead,
-  ): Promise<{ context: SelectionContext; set: SourceSet }> {
-    const opened = await this.#openForSql(
-      set,
-      { fields, seriesIds: listSeriesIds(groups, survey, seriesTable) },
-      signal,
-    )
-    releases.push(opened.release)
-    for (const source of set.sources) if (source.kind === 'memtable') await source.staged.stage(source.rowCount)
-    const { options, nextTableName } = this.#parts
-    return {
-      context: { duckdb: options.duckdb, recheck: opened.recheck, seriesTable, nextTableName, pause },
-      set: opened.set,
-    }
   }
 
   /** Returns pinned sources with the paths at which DuckDB can read them. */

@@ -3,7 +3,7 @@ import path from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { DebugDocuments, DebugMergeJob } from '../../../src/client/documents/debug-documents.js'
 import type { Engine } from '../../../src/engine/index.js'
-import { BY_SQL, openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine, type TestEngine } from '../../engine/open-test-engine.js'
 import { openServerFor, type TestServer } from './open-test-server.js'
 
 let database: TestEngine
@@ -156,7 +156,7 @@ test('every bucket says why it is merged or not', async () => {
 
 test('an analysis has the SQL of its own statement, whatever else runs', async () => {
   await database.remove()
-  database = await openTestEngine({ readLimits: BY_SQL })
+  database = await openTestEngine({ readLimits: IN_FILE_ORDER })
   server = await openServerFor(database.engine)
   await database.write('cpu v=1 1\nmem w=1 1')
   const plan = (text: string) =>

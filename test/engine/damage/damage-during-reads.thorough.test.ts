@@ -1,15 +1,14 @@
-/** DuckDB checks no bytes. So each reader that uses it must notice a file that is damaged after it was verified. */
+/** DuckDB checks no bytes. So SQL must notice a file that is damaged after it was verified. */
 
 import { createHash } from 'node:crypto'
 import { linkSync, readFileSync, statSync, truncateSync, utimesSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { sqlEventsOf } from '../../../src/daemon/http/sql-events.js'
-import { Duckdb } from '../../../src/engine/duckdb/duckdb.js'
 import { SqlLease } from '../../../src/engine/sql-process/sql-lease.js'
 import { FileReader } from '../../../src/engine/storage/blocks/file-reader.js'
 import { openTestPostgres } from '../../daemon/postgres/open-test-postgres.js'
-import { BY_SQL, type TestEngine } from '../open-test-engine.js'
+import type { TestEngine } from '../open-test-engine.js'
 import { askSql, readRows, sqlRequestOf } from '../sql-query/ask-sql.js'
 import { moveAll, Tiered } from '../tier/open-tiered.js'
 
@@ -41,24 +40,15 @@ function flipBit(file: string): () => void {
 
 /** Damages the largest file of a folder just before the first statement that matches. Returns a function that undoes it. */
 function damageAt(statement: RegExp, tiered: Tiered, folder: string, damage = flipBit): () => void {
-  const { chunks } = Duckdb.prototype
   const { select } = SqlLease.prototype
   let undo = (): void => expect.unreachable('no statement has matched')
-  const look = (sql: string): void => {
-    if (!statement.test(sql)) return
-    for (const spy of spies) spy.mockRestore()
-    undo = damage(largestIn(tiered, folder))
-  }
-  const spies = [
-    vi.spyOn(Duckdb.prototype, 'chunks').mockImplementation(function (this: Duckdb, sql, ...more) {
-      look(sql)
-      return chunks.call(this, sql, ...more)
-    }),
-    vi.spyOn(SqlLease.prototype, 'select').mockImplementation(function (this: SqlLease, asked) {
-      look(asked.text)
-      return select.call(this, asked)
-    }),
-  ]
+  const spy = vi.spyOn(SqlLease.prototype, 'select').mockImplementation(function (this: SqlLease, asked) {
+    if (statement.test(asked.text)) {
+      spy.mockRestore()
+      undo = damage(largestIn(tiered, folder))
+    }
+    return select.call(this, asked)
+  })
   return () => undo()
 }
 
@@ -77,41 +67,13 @@ async function openFilled(folder: string, texts: readonly string[]): Promise<Tie
 
 const textsIn = (rows: readonly string[]): string[] => rows.map((row) => row.split(' s=')[1])
 
-interface Reader {
-  readonly name: string
-  readonly texts: readonly string[]
-  readonly readLimits?: typeof BY_SQL
-  readonly statement: RegExp
-  read(db: TestEngine): Promise<unknown[]>
-}
-
-const READERS: Reader[] = [
-  {
-    name: 'SQL',
-    texts: textsOf(3000, 600),
-    statement: /query\(\$1\)/,
-    read: async ({ engine }) => (await askSql(engine, 'SELECT s FROM m ORDER BY time')).flat(),
-  },
-  {
-    name: 'a scan by DuckDB',
-    texts: textsOf(3000, 600),
-    readLimits: BY_SQL,
-    statement: /ORDER BY s\.grp/,
-    read: async (db) => textsIn(await db.ask('SELECT s FROM m')),
-  },
-  {
-    name: 'a read of long strings',
-    texts: textsOf(1, 5_000_000),
-    statement: /file_row_number|ORDER BY s\.grp/,
-    read: async (db) => textsIn(await db.ask('SELECT s FROM m')),
-  },
-]
-
-describe.each(READERS)('$name', ({ texts, readLimits, statement, read }) => {
-  const options = readLimits ? { readLimits } : {}
+describe('SQL', () => {
+  const texts = textsOf(3000, 600)
+  const statement = /query\(\$1\)/
+  const read = async ({ engine }: TestEngine) => (await askSql(engine, 'SELECT s FROM m ORDER BY time')).flat()
 
   test('fails if a local file is damaged meanwhile, and keeps none of its values', async () => {
-    const tiered = await Tiered.open({}, options)
+    const tiered = await Tiered.open()
     await tiered.restart(null)
     await tiered.db.write(linesOf(texts))
     await tiered.db.engine.flush()
@@ -127,7 +89,7 @@ describe.each(READERS)('$name', ({ texts, readLimits, statement, read }) => {
     ['cache', 2 ** 26],
     ['tmp.cold', 2 ** 20],
   ])('fails once if the copy of a cold file in %s is damaged meanwhile', async (folder, cacheBytesMax) => {
-    const tiered = await Tiered.open({}, options)
+    const tiered = await Tiered.open()
     await tiered.writeCold(linesOf(texts))
     await tiered.restart({ cacheBytesMax })
     damageAt(statement, tiered, folder)

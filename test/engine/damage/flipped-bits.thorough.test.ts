@@ -9,7 +9,7 @@ import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
 import { seedsFrom } from '../../support/seed.js'
 import { askFlux } from '../flux-storage/ask-flux.js'
-import { BY_SQL, openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine, type TestEngine } from '../open-test-engine.js'
 import { askSql } from '../sql-query/ask-sql.js'
 
 const FLIP_COUNT = repetitions({ short: 10, long: 1000 })
@@ -27,7 +27,7 @@ const READS: Record<string, (db: TestEngine) => Promise<unknown>> = {
 afterEach(() => void vi.restoreAllMocks())
 
 /** Whole numbers, so that the order of a sum does not matter. */
-async function openFilled(rowCount: number, hasSums: boolean, readLimits?: typeof BY_SQL): Promise<TestEngine> {
+async function openFilled(rowCount: number, hasSums: boolean, readLimits?: typeof IN_FILE_ORDER): Promise<TestEngine> {
   const db = await openTestEngine({ hasHousekeeping: false, columnCacheBytesMax: 0, readLimits })
   onTestFinished(() => db.remove())
   const random = new Random(1)
@@ -53,11 +53,11 @@ async function freezeTimes(file: string): Promise<void> {
 }
 
 test.for([
-  ['a file, by DuckDB', 70_000, true, BY_SQL],
+  ['a file, in file order', 70_000, true, IN_FILE_ORDER],
   ['a file, by the usual plans', 70_000, true, undefined],
-  ['a file without checksums, by DuckDB', 70_000, false, BY_SQL],
+  ['a file without checksums, in file order', 70_000, false, IN_FILE_ORDER],
   ['a file without checksums, by the usual plans', 70_000, false, undefined],
-  ['a small file, by DuckDB', 4000, true, BY_SQL],
+  ['a small file, in file order', 4000, true, IN_FILE_ORDER],
 ] as const)('a flipped bit in %s gives the right answer or an error', async ([, rowCount, hasSums, readLimits]) => {
   const db = await openFilled(rowCount, hasSums, readLimits)
   const [{ file }] = db.engine.observe.inspection.files()

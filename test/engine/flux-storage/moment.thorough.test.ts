@@ -4,7 +4,7 @@ import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { repetitions } from '../../support/repetitions.js'
 import { SEED } from '../../support/seed.js'
-import { BY_SQL, openTestEngine } from '../open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine } from '../open-test-engine.js'
 import { askFlux, fluxRequestOf } from './ask-flux.js'
 
 const from = (condition: string, bucket = 'db') =>
@@ -56,7 +56,7 @@ const branch = fc.tuple(
 
 test.each([
   ['memory', {}],
-  ['DuckDB', { readLimits: BY_SQL }],
+  ['file order', { readLimits: IN_FILE_ORDER }],
   ['a store without snapshots', {}],
 ])('in %s, scripts that write into their bucket give what they give with another target', async (place, options) => {
   const db = await openWith('other v=1 1', options)

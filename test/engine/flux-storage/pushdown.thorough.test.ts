@@ -4,7 +4,7 @@ import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { repetitions } from '../../support/repetitions.js'
 import { SEED } from '../../support/seed.js'
-import { BY_SQL, openTestEngine } from '../open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine } from '../open-test-engine.js'
 import { askFlux, fluxRequestOf } from './ask-flux.js'
 
 /** Five days around the end of summer time, and of a month. No two points have the same time. */
@@ -98,7 +98,7 @@ const range = fc.tuple(fc.integer({ min: -9000, max: 200_000 }), fc.integer({ mi
 
 test.each([
   ['memory', {}],
-  ['DuckDB', { readLimits: BY_SQL }],
+  ['file order', { readLimits: IN_FILE_ORDER }],
 ])('in %s', async (place, options) => {
   const db = await openTestEngine(options)
   onTestFinished(() => db.remove())

@@ -2,7 +2,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { parquetMetadata } from 'hyparquet'
 import { afterEach, expect, test } from 'vitest'
-import { BY_SQL, openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { BY_OPERATORS, openTestEngine, type TestEngine } from '../open-test-engine.js'
 
 const ROW_COUNT = 2000
 let db: TestEngine
@@ -40,7 +40,7 @@ test.each([
     const query = "SELECT sum(v), count(s) FROM m WHERE s != ''"
     const answer = ['m | time=0 sum=7998000 count=4000']
     expect(await db.ask(query)).toEqual(answer)
-    db = await db.reopen({ readLimits: BY_SQL })
+    db = await db.reopen({ readLimits: BY_OPERATORS })
     expect(await db.ask(query)).toEqual(answer)
     await db.engine.requireFiles().compact()
     // The inputs of a merge are deleted in the background.

@@ -125,14 +125,13 @@ async function encode(table: Table) {
 function decode(bytes: Uint8Array, name: string, type: FieldType): Value[] {
   const layout = new FileLayout(bytes, true)
   const chunks = layout.column(name)
-  expect(chunks.isDecoded).toBe(true)
   return chunks.offsets.flatMap((offset, group) => {
     const rowCount = layout.groupStarts[group + 1] - layout.groupStarts[group]
     const chunk = bytes.subarray(offset, offset + chunks.byteCounts[group])
     const unpack = codecs.unpack[chunks.codecs[group]]
     const numbers = { values: emptyValues(type, rowCount) as NumberValues, validity: null }
     if (type !== 'string') decodeChunk(chunk, unpack, numbers)
-    const { values, validity } = type === 'string' ? decodeTexts(chunk, unpack, rowCount) : numbers
+    const { values, validity } = type === 'string' ? finish(decodeTexts(chunk, unpack, rowCount)) : numbers
     return Array.from(values.slice() as ArrayLike<Value>, (value, row) => {
       if (!isValid(validity, row)) return null
       return type === 'boolean' ? value === 1 : value

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
 import { SEED } from '../../support/seed.js'
-import { BY_SQL } from '../open-test-engine.js'
+import { IN_FILE_ORDER } from '../open-test-engine.js'
 import { day } from '../views/open-view.js'
 import { MINUTE_NS, RollupUnderTest, SEAM, SEAM_NS } from './open-rollup.js'
 
@@ -22,7 +22,7 @@ const FUNCTIONS: Record<string, (values: number[]) => number> = {
 
 test.each([
   ['blocks', {}],
-  ['SQL', { readLimits: BY_SQL }],
+  ['file order', { readLimits: IN_FILE_ORDER }],
 ])('fill(prior) equals a model on sparse series, read by %s, with and without a seam', async (_, options) => {
   const random = new Random(SEED)
   const points = HOSTS.flatMap((host, i) =>
@@ -73,7 +73,7 @@ test.each([
 
 test.each([
   ['blocks', {}],
-  ['SQL', { readLimits: BY_SQL }],
+  ['file order', { readLimits: IN_FILE_ORDER }],
 ])('the latest of several series in a rollup bucket wins, read by %s', async (_, options) => {
   const lines = [
     `m,dc=x,h=a v=7,s="old" ${day(90)}`,

@@ -1,6 +1,6 @@
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { MemtableTable } from '../../../src/engine/memtable/memtable-table.js'
-import { BY_SQL, openTestEngine, queryRequestOf } from '../open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine, queryRequestOf } from '../open-test-engine.js'
 
 const ROWS = 40_000
 
@@ -22,7 +22,7 @@ test('a flush frees its rows at once', async () => {
 
 test.each([
   ['the block reader', {}],
-  ['SQL', BY_SQL],
+  ['file order', IN_FILE_ORDER],
 ])('rows that are flushed during a read by %s stay until its end', async (_, readLimits) => {
   const { db, free } = await openFilled(readLimits)
   let sum = 0

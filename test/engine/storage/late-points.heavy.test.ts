@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import type { EngineOptions } from '../../../src/engine/index.js'
-import { BY_SQL, openTestEngine, queryRequestOf, type TestEngine } from '../open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine, queryRequestOf, type TestEngine } from '../open-test-engine.js'
 
 const HOSTS = 400
 const TIMES = 1000
@@ -8,7 +8,7 @@ const FIELDS = [...'abcdefgh']
 
 /** DuckDB has the least memory that is allowed, and answers every query. */
 async function openSmallServer(options: Partial<EngineOptions> = {}): Promise<TestEngine> {
-  const db = await openTestEngine({ duckdbMemoryBytesMax: 64 * 2 ** 20, readLimits: BY_SQL, ...options })
+  const db = await openTestEngine({ duckdbMemoryBytesMax: 64 * 2 ** 20, readLimits: IN_FILE_ORDER, ...options })
   onTestFinished(() => db.remove())
   return db
 }

@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Duckdb } from '../../../src/engine/duckdb/duckdb.js'
-import { BY_SQL, openTestEngine } from '../open-test-engine.js'
+import { BY_OPERATORS, openTestEngine } from '../open-test-engine.js'
 
 const HOST_COUNT = 10
 /** So many that the old file is too large to be decoded for the last points. */
@@ -47,7 +47,7 @@ test('aggregates, filters and last points are the same with and without SQL', as
   for (const text of STATEMENTS) answers.push(await db.ask(text))
   expect(stream).not.toHaveBeenCalled()
 
-  db = await db.reopen({ readLimits: BY_SQL })
+  db = await db.reopen({ readLimits: BY_OPERATORS })
   for (const [i, text] of STATEMENTS.entries()) {
     expect(answers[i], text).not.toEqual([])
     expect(answers[i], text).toEqual(await db.ask(text))

@@ -3,7 +3,7 @@
 import { afterEach, expect, test } from 'vitest'
 import { narrowTypeOf } from '../../../src/engine/storage/blocks/compact-column.js'
 import { compileField } from '../../../src/engine/storage/sql/compile-field.js'
-import { BY_SQL, openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine, type TestEngine } from '../open-test-engine.js'
 
 let db: TestEngine | null = null
 
@@ -64,7 +64,7 @@ test.each([2, 200, 40_000, 3_000_000_000])('aggregates read the integer %i from 
   ])
 })
 
-test.each([{}, BY_SQL])('the spread of integers wraps at 64 bits, as in InfluxDB', async (readLimits) => {
+test.each([{}, IN_FILE_ORDER])('the spread of integers wraps at 64 bits, as in InfluxDB', async (readLimits) => {
   db = await openTestEngine({ readLimits })
   await db.write('m v=2i 1\nm v=-9223372036854775808i 2')
   expect(await db.ask('SELECT spread(v) FROM m')).toEqual(['m | time=0 spread=-9223372036854775806'])
@@ -94,7 +94,7 @@ test('rows in memory with a field in several types need no DuckDB, and give its 
   const questions = ['v', 'v::integer', 'v::string', 'last(v), first(v)', 'count(v), sum(v)', 'max(v), w', 'count(*)']
   const sparse = Array.from({ length: 70 }, (_, i) => `m f${i}=1 ${10 + i}`)
   const answers: string[][][] = []
-  for (const readLimits of [BY_SQL, {}]) {
+  for (const readLimits of [IN_FILE_ORDER, {}]) {
     if (answers.length > 0) await db.remove()
     db = await openTestEngine({ readLimits, hasHousekeeping: false })
     await db.write(

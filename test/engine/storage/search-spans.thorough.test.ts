@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { SeriesReader } from '../../../src/engine/storage/blocks/series-reader.js'
 import { Random } from '../../support/random.js'
-import { BY_SQL, IN_SPANS, openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { IN_FILE_ORDER, IN_SPANS, openTestEngine, type TestEngine } from '../open-test-engine.js'
 import { askAllRows } from './ask-all-rows.js'
 
 /** Three files and a memtable. Values grow with time, some are missing, and each source overwrites single fields of earlier ones. */
@@ -30,7 +30,7 @@ async function analyse(db: TestEngine, text: string): Promise<string> {
 
 describe.each([
   ['blocks', IN_SPANS],
-  ['SQL', { ...BY_SQL, ...IN_SPANS }],
+  ['file order', { ...IN_FILE_ORDER, ...IN_SPANS }],
 ])('read by %s', (_, readLimits) => {
   let db: TestEngine
   beforeAll(async () => {

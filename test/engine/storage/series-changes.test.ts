@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { TableReader } from '../../../src/engine/storage/table-reader.js'
-import { BY_SQL, openTestEngine } from '../open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine } from '../open-test-engine.js'
 
 test('an aggregate reads only its series, although as many are left after a drop between planning and reading', async () => {
-  const db = await openTestEngine({ readLimits: BY_SQL, hasHousekeeping: false })
+  const db = await openTestEngine({ readLimits: IN_FILE_ORDER, hasHousekeeping: false })
   onTestFinished(() => db.remove())
   const linesOf = (site: string, v: number) =>
     Array.from({ length: 100 }, (_, i) => `m,site=${site},h=${i} v=${v} ${i}`)

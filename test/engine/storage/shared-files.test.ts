@@ -5,7 +5,7 @@ import { SHARING_LIMITS } from '../../../src/engine/compaction/pack-tables.js'
 import { NewFiles } from '../../../src/engine/parquet/new-files.js'
 import { measurementsIn } from '../../../src/engine/registry/file-entry.js'
 import { Registry } from '../../../src/engine/registry/registry.js'
-import { BY_SQL, openTestEngine, type TestEngine } from '../open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine, type TestEngine } from '../open-test-engine.js'
 
 const sharingLimits = { ...SHARING_LIMITS, tableRowsMax: 100 }
 
@@ -43,7 +43,7 @@ test('small tables share a file, unless a name would have two meanings in it', a
   expect(db.engine.observe.inspection.plannedMerges()).toEqual([])
 })
 
-test.each([{}, BY_SQL])('a query reads only the rows of its measurement', async (readLimits) => {
+test.each([{}, IN_FILE_ORDER])('a query reads only the rows of its measurement', async (readLimits) => {
   await flush(`a v=1 1\nit's v=2 1\n°C,_measurement=a v=4 1\nx"]\\,"rows":" v=8 1`)
   db = await db.reopen({ readLimits })
   expect(files()).toHaveLength(1)
@@ -54,7 +54,7 @@ test('names that differ in case, a NUL, a byte order mark or an escape stay apar
   const names = ['a', 'A', 'a\0', '\uFEFFa', 'a\\ b', 'a\\\\,b', '\u{1F321}', '\uFF21']
   await flush(...[1, 2].map((time) => names.map((name, i) => `${name} v=${i} ${time}`).join('\n')))
   await compact()
-  db = await db.reopen({ readLimits: BY_SQL })
+  db = await db.reopen({ readLimits: IN_FILE_ORDER })
   expect(files()).toHaveLength(1)
   const means = (await db.ask('SELECT mean(v) FROM /./')).map((row) => Number(row.split('=').at(-1)))
   expect(means.sort()).toEqual([...names.keys()])

@@ -6,7 +6,7 @@ import { Storage } from '../../../src/engine/storage/storage.js'
 import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
 import { seedsFrom } from '../../support/seed.js'
-import { BY_SQL, openTestEngine } from '../open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine } from '../open-test-engine.js'
 
 const NAMES = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
 const DAY_NS = 86_400_000_000_000
@@ -17,7 +17,11 @@ test.each(SEEDS)('shared files change no answer, with seed %i', async (seed) => 
   const random = new Random(seed)
   const sharingLimits = { tableRowsMax: 40, fileRowsMax: 80, columnsMax: 5 }
   const memory = await openTestEngine({ hasHousekeeping: false })
-  let db = await openTestEngine({ hasHousekeeping: false, sharingLimits, readLimits: seed % 2 === 0 ? BY_SQL : {} })
+  let db = await openTestEngine({
+    hasHousekeeping: false,
+    sharingLimits,
+    readLimits: seed % 2 === 0 ? IN_FILE_ORDER : {},
+  })
   onTestFinished(async () => {
     vi.restoreAllMocks()
     await Promise.all([memory.remove(), db.remove()])

@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest'
 import { Random } from '../../support/random.js'
-import { BY_SQL, openTestEngine, TEST_NOW_NS, type TestEngine } from '../open-test-engine.js'
+import { BY_OPERATORS, openTestEngine, TEST_NOW_NS, type TestEngine } from '../open-test-engine.js'
 import { TestMembers } from '../test-members.js'
 
 type Value = number | string | boolean
@@ -162,7 +162,7 @@ test('a merge of several row groups keeps each value, and DuckDB reads the same'
   await model.check(db)
   const text = 'SELECT count(*), sum(*) FROM m'
   const answer = await db.ask(text)
-  db = await db.reopen({ readLimits: BY_SQL })
+  db = await db.reopen({ readLimits: BY_OPERATORS })
   expect(await db.ask(text)).toEqual(answer)
 })
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import type { Engine } from '../../../src/engine/index.js'
 import { seededRandom } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
-import { BY_SQL, TEST_NOW_NS } from '../open-test-engine.js'
+import { IN_FILE_ORDER, TEST_NOW_NS } from '../open-test-engine.js'
 import { askSql, readRows, sqlRequestOf } from '../sql-query/ask-sql.js'
 import { moveAll, Tiered, WEEK_NS } from './open-tiered.js'
 
@@ -126,7 +126,7 @@ describe('reads of cold files', () => {
     for (const panel of panels) local.push(await panel())
     await t.tier.settle()
     for (const [i, panel] of panels.entries()) {
-      await t.restart(NO_HEDGE, i === 3 ? { readLimits: BY_SQL } : {})
+      await t.restart(NO_HEDGE, i === 3 ? { readLimits: IN_FILE_ORDER } : {})
       const { result, roundCount } = await inRounds<unknown>(t, panel)
       expect([result, t.bucket.requests.length]).toEqual([local[i], dayCount])
       expect(roundCount).toBeLessThanOrEqual(10)

@@ -1,7 +1,7 @@
 import path from 'node:path'
 import { expect, test } from 'vitest'
 import { isCold, measurementsIn } from '../../../src/engine/registry/file-entry.js'
-import { BY_SQL } from '../open-test-engine.js'
+import { IN_FILE_ORDER } from '../open-test-engine.js'
 import { Tiered } from './open-tiered.js'
 
 const LINES = 'a,k=x v=1 1\na,k=y v=2 2\nb,k=x v=4 1\nc w=8 1'
@@ -9,7 +9,7 @@ const LINES = 'a,k=x v=1 1\na,k=y v=2 2\nb,k=x v=4 1\nc w=8 1'
 const filesOf = ({ db }: Tiered) =>
   db.engine.observe.inspection.files().map(({ file }) => `${measurementsIn(file)} ${isCold(file) ? 'cold' : 'local'}`)
 
-test.each([{}, BY_SQL])(
+test.each([{}, IN_FILE_ORDER])(
   'a cold shared file serves each member, and loses dropped ones in a merge',
   async (readLimits) => {
     const tiered = await Tiered.open({}, { layout: 'shared', readLimits })

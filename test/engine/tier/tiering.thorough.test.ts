@@ -3,7 +3,7 @@ import path from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { decodeRegistry, fileEntryOf } from '../../../src/engine/index.js'
 import { purgeOwner } from '../../../src/object-store/tier-owners.js'
-import { BY_SQL, openAt, TEST_NOW_NS } from '../open-test-engine.js'
+import { IN_FILE_ORDER, openAt, TEST_NOW_NS } from '../open-test-engine.js'
 import { isDataKey } from './memory-bucket.js'
 import { DAY_MS, moveAll, Tiered, WEEK_NS } from './open-tiered.js'
 
@@ -411,19 +411,22 @@ describe('a bucket that is slow, away or wrong', () => {
     expect([await damages.accept(ids), await t.db.ask(SUM)]).toEqual([[], sumOf(1)])
   })
 
-  test.each([{}, BY_SQL])('damaged or deleted files of the cache and indexes are fetched again', async (readLimits) => {
-    const t = await Tiered.open({}, { readLimits, columnCacheBytesMax: 0 })
-    await t.writeCold('m v=1 1')
-    expect(await t.db.ask('SELECT v FROM m')).toEqual(['m | time=1 v=1'])
-    const spoil = (file: string) => writeFileSync(file, readFileSync(file).fill(7, 4, 200))
-    t.filesIn('cache').forEach(spoil)
-    expect(await t.db.ask('SELECT v FROM m')).toEqual(['m | time=1 v=1'])
-    rmSync(path.join(t.db.dataDir, 'cache'), { recursive: true })
-    expect(await t.db.ask('SELECT v FROM m')).toEqual(['m | time=1 v=1'])
-    expect(t.bucket.dataGets).toHaveLength(2)
-    for (const file of t.filesIn('cold')) writeFileSync(file, 'x')
-    t.db = await t.db.reopen()
-    expect(await t.db.ask('SELECT v FROM m')).toEqual(['m | time=1 v=1'])
-    expect([t.bucket.dataGets.length, t.db.engine.damages.list()]).toEqual([2, []])
-  })
+  test.each([{}, IN_FILE_ORDER])(
+    'damaged or deleted files of the cache and indexes are fetched again',
+    async (readLimits) => {
+      const t = await Tiered.open({}, { readLimits, columnCacheBytesMax: 0 })
+      await t.writeCold('m v=1 1')
+      expect(await t.db.ask('SELECT v FROM m')).toEqual(['m | time=1 v=1'])
+      const spoil = (file: string) => writeFileSync(file, readFileSync(file).fill(7, 4, 200))
+      t.filesIn('cache').forEach(spoil)
+      expect(await t.db.ask('SELECT v FROM m')).toEqual(['m | time=1 v=1'])
+      rmSync(path.join(t.db.dataDir, 'cache'), { recursive: true })
+      expect(await t.db.ask('SELECT v FROM m')).toEqual(['m | time=1 v=1'])
+      expect(t.bucket.dataGets).toHaveLength(2)
+      for (const file of t.filesIn('cold')) writeFileSync(file, 'x')
+      t.db = await t.db.reopen()
+      expect(await t.db.ask('SELECT v FROM m')).toEqual(['m | time=1 v=1'])
+      expect([t.bucket.dataGets.length, t.db.engine.damages.list()]).toEqual([2, []])
+    },
+  )
 })

@@ -11,7 +11,7 @@ import { Wal } from '../../../src/engine/wal/wal.js'
 import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
 import { SEED, shiftSeed } from '../../support/seed.js'
-import { BY_SQL, openTestEngine, queryRequestOf, type TestEngine } from '../open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine, queryRequestOf, type TestEngine } from '../open-test-engine.js'
 import { TestMembers } from '../test-members.js'
 
 async function open(options: Partial<EngineOptions> = {}): Promise<TestEngine> {
@@ -226,7 +226,7 @@ const QUERIES = [
 
 test.each([
   { seed: SEED, readLimits: {} },
-  { seed: shiftSeed(2), readLimits: BY_SQL },
+  { seed: shiftSeed(2), readLimits: IN_FILE_ORDER },
 ])('beside writes, drops, merges and queries, no row is lost or shown under another series: %o', async (setup) => {
   const random = new Random(setup.seed)
   const errors: unknown[] = []

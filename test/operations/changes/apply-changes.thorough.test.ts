@@ -2,7 +2,7 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { runStatement } from '../../../src/client/run-statement.js'
 import { type FieldColumn, parseHeader } from '../../../src/engine/index.js'
-import { BY_SQL, TEST_NOW_NS } from '../../engine/open-test-engine.js'
+import { IN_FILE_ORDER, TEST_NOW_NS } from '../../engine/open-test-engine.js'
 import { TestMembers } from '../../engine/test-members.js'
 import { FEED, openCopy, openSource, readFeed, valuesOf } from './open-feed.js'
 
@@ -123,7 +123,7 @@ test('a late record from before a drop does not give the copy its old field type
 
 test.each([
   ['its own decoder', {}],
-  ['DuckDB', BY_SQL],
+  ['file order', IN_FILE_ORDER],
 ])('the copy of a member equals it after a random history, with files read by %s', async (_, readLimits) => {
   let nowNs = TEST_NOW_NS
   const members = await TestMembers.open(2, () => ({ ...FEED, readLimits, nowNs: () => (nowNs += 1_000_000n) }))

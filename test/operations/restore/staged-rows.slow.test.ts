@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { encodeLines } from '../../../src/client/codec/encode-line-protocol.js'
 import { StagedRows } from '../../../src/operations/restore/staged-rows.js'
-import { BY_SQL, openTestEngine, TEST_NOW_NS, type TestEngine } from '../../engine/open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine, TEST_NOW_NS, type TestEngine } from '../../engine/open-test-engine.js'
 
 let opened: TestEngine
 
 beforeEach(async () => {
   // Everything by SQL, as with rows by the million.
-  opened = await openTestEngine({ readLimits: BY_SQL })
+  opened = await openTestEngine({ readLimits: IN_FILE_ORDER })
 })
 
 afterEach(() => opened.remove())

@@ -15,7 +15,15 @@ import { hasWal } from '../../../src/engine/wal/wal-folder.js'
 import { openTierStore } from '../../../src/object-store/tier-store.js'
 import { openServerFor, type TestServer } from '../../daemon/http/open-test-server.js'
 import { openTestPostgres } from '../../daemon/postgres/open-test-postgres.js'
-import { BY_PAGES, BY_SQL, CACHE_ALL, IN_SPANS, testEngineOptions } from '../../engine/open-test-engine.js'
+import {
+  BY_OPERATORS,
+  BY_PAGES,
+  CACHE_ALL,
+  IN_FILE_ORDER,
+  IN_PARTS,
+  IN_SPANS,
+  testEngineOptions,
+} from '../../engine/open-test-engine.js'
 import { makeOldWal } from '../../engine/wal/make-old-wal.js'
 import { type Answer, askPostgres } from '../client.js'
 import type { Place, Site, SiteClock, World } from './site.js'
@@ -23,11 +31,11 @@ import type { Place, Site, SiteClock, World } from './site.js'
 /** Their lengths have no common divisor, so a tuning picks from each list independently. */
 const READ_LIMITS = [
   {},
-  BY_SQL,
+  IN_FILE_ORDER,
   { locatedSeriesMin: 0, locatedShareMin: 0, ...IN_SPANS },
   { sparseFieldsMin: 0, sparseDensityMax: 1 },
   { fewRows: 0, ...IN_SPANS },
-  { ...BY_SQL, fewRows: Number.POSITIVE_INFINITY, sqlPartBytesMin: 4096 },
+  { ...BY_OPERATORS, ...IN_PARTS },
   IN_SPANS,
 ]
 const WRITERS: Partial<EngineOptions>[] = [{}, { threadBytesMin: 0 }, { compression: { codec: 'snappy', level: 0 } }]

@@ -4,8 +4,8 @@ import { onTestFinished, vi } from 'vitest'
 import type { EngineOptions } from '../../../src/engine/index.js'
 import {
   BY_PAGES,
-  BY_SQL,
   CACHE_ALL,
+  IN_FILE_ORDER,
   IN_SPANS,
   openTestEngine,
   TEST_NOW_NS,
@@ -18,7 +18,7 @@ import { type Nodes, Twin, type World } from './twin.js'
 /** Together they force each plan of a read. All of them use the cache of buckets. */
 export const TUNINGS = {
   default: {},
-  sql: BY_SQL,
+  fileOrder: IN_FILE_ORDER,
   located: { locatedSeriesMin: 0, locatedShareMin: 0, ...IN_SPANS, ...BY_PAGES },
   sparse: { sparseFieldsMin: 0, sparseDensityMax: 1 },
   spans: { fewRows: 0, ...IN_SPANS },

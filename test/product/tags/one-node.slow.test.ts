@@ -10,19 +10,7 @@ import { totals } from './run-tag-history.js'
 import { takenPlans, type World } from './twin.js'
 
 const TIMEOUT = { timeout: scaleTimeout(300_000) }
-/** DuckDB takes four times as long as the other plans, so it has fewer histories. */
-const NAMES = [
-  'default',
-  'sql',
-  'located',
-  'sparse',
-  'spans',
-  'default',
-  'located',
-  'sparse',
-  'spans',
-  'default',
-] as const
+const NAMES = ['default', 'fileOrder', 'located', 'sparse', 'spans'] as const
 const BATCHES = chunk(seedsFrom(0, repetitions({ short: 20, long: 500 })), repetitions({ short: 4, long: 25 }))
 
 test.for(BATCHES.map((seeds, i) => ({ seeds, first: seeds[0], tuning: NAMES[i % NAMES.length] })))(
@@ -33,7 +21,7 @@ test.for(BATCHES.map((seeds, i) => ({ seeds, first: seeds[0], tuning: NAMES[i % 
 
 test('the histories have taken each plan, and most of their responses had something to compare', () => {
   console.info(totals)
-  expect([...takenPlans].sort().join(' ')).toBe('blocks cached ends first-rows kernel peaks sparse sql sql-aggregate')
+  expect([...takenPlans].sort().join(' ')).toBe('blocks cached ends file-order first-rows kernel peaks sparse')
   expect(totals.filledCount / totals.comparedCount).toBeGreaterThan(0.4)
 })
 

@@ -7,14 +7,13 @@ import { halvesOf } from './halves-of.js'
 /** Fewer times are sorted before the arrays of a radix sort are made. */
 const INSERTED_MAX = 32
 
-/** Returns the positions of the times in ascending order. Equal times keep their order. */
-export function* orderByTime(times: BigInt64Array): Steps<Int32Array> {
-  if (times.length <= INSERTED_MAX) return orderByInsertion(times)
+/** Returns the positions of the times in ascending order. Equal times keep `order`, which has all positions and may be overwritten. */
+export function* orderByTime(times: BigInt64Array, order = countUp(times.length)): Steps<Int32Array> {
+  if (times.length <= INSERTED_MAX) return orderByInsertion(times, order)
   const halves = halvesOf(times)
   const isLong = times.length > PIECE_ROWS
   const digitCount = isLong ? 2 ** 12 : 2 ** 8
   const digits = new Uint16Array(times.length)
-  let order = countUp(times.length)
   if (spreadOverDigits(halves, digits, digitCount)) return sortByDigit(order, digits, digitCount)
   for (const half of [0, 1]) {
     // Bits that all times share need no pass.
@@ -29,10 +28,10 @@ export function* orderByTime(times: BigInt64Array): Steps<Int32Array> {
   return order
 }
 
-function orderByInsertion(times: BigInt64Array): Int32Array {
-  const order = new Int32Array(times.length)
-  for (let row = 1; row < times.length; row++) {
-    let at = row
+function orderByInsertion(times: BigInt64Array, order: Int32Array): Int32Array {
+  for (let i = 1; i < times.length; i++) {
+    const row = order[i]
+    let at = i
     for (; at > 0 && times[order[at - 1]] > times[row]; at--) order[at] = order[at - 1]
     order[at] = row
   }
@@ -72,7 +71,8 @@ function takeDigits(halves: Int32Array, half: number, shift: number, digits: Uin
   for (let row = 0; row < digits.length; row++) digits[row] = ((halves[2 * row + half] ^ sign) >>> shift) & mask
 }
 
-function sortByDigit(order: Int32Array, digits: Uint16Array, digitCount: number): Int32Array {
+/** A stable counting sort. `digits` has a number below `digitCount` for each position. */
+export function sortByDigit(order: Int32Array, digits: Uint16Array | Int32Array, digitCount: number): Int32Array {
   const starts = new Int32Array(digitCount + 1)
   for (let row = 0; row < digits.length; row++) starts[digits[row] + 1]++
   for (let digit = 1; digit < digitCount; digit++) starts[digit] += starts[digit - 1]

@@ -24,7 +24,7 @@ function takeHalves(source: Int32Array, rows: ArrayLike<number>, target: Int32Ar
   }
 }
 
-function takeValidity(validity: Uint32Array | null, rows: ArrayLike<number>): Uint32Array | null {
+export function takeValidity(validity: Uint32Array | null, rows: ArrayLike<number>): Uint32Array | null {
   if (validity === null) return null
   const taken = new Uint32Array(validityWordCount(rows.length))
   let validCount = 0

@@ -1,7 +1,7 @@
 /**
  * Aggregates numbers by bucket of time. Each call of a function has a total for each bucket:
  * `| count of values i64 | value i64 or f64 | high half of a sum of integers, or the time of the value, i64 |`.
- * A spread has its least and its greatest value there.
+ * A spread has its least and its greatest value there. A standard deviation has the mean and the sum of the squared differences from it.
  */
 
 const COUNT: i32 = 0
@@ -11,6 +11,11 @@ const MIN: i32 = 3
 const MAX: i32 = 4
 const FIRST: i32 = 5
 const SPREAD: i32 = 7
+const STDDEV: i32 = 8
+const TIMED_MIN: i32 = 9
+const TIMED_MAX: i32 = 10
+/** Among equal times, false wins. */
+const FIRST_BOOLEAN: i32 = 11
 
 const TOTAL_BYTES: usize = 24
 /** Eight bytes have so many bits from any bit of the first on. */
@@ -26,9 +31,9 @@ export let runsEnd: usize = 0
 
 /**
  * Cuts ascending times into buckets, for the next calls of `foldRows`. No time is before the first of `starts`. Writes the number and the
- * end of each bucket to `runs`, in eight bytes.
+ * end of each bucket to `runs`, in eight bytes, and returns the end of that list.
  */
-export function findBuckets(times: usize, count: i32, starts: usize, bucketCount: i32, runs: usize): void {
+export function findBuckets(times: usize, count: i32, starts: usize, bucketCount: i32, runs: usize): usize {
   rowTimes = times
   runsStart = runs
   for (let row = 0, bucket = 0; row < count; runs += 8) {
@@ -38,7 +43,7 @@ export function findBuckets(times: usize, count: i32, starts: usize, bucketCount
     store<i32>(runs, bucket++)
     store<i32>(runs, row, 4)
   }
-  runsEnd = runs
+  return (runsEnd = runs)
 }
 
 /** As `findBuckets`, for the times `first + (skipped + i) * step`. Its work depends on the buckets, and not on the rows. */
@@ -50,7 +55,7 @@ export function findStepBuckets(
   starts: usize,
   bucketCount: i32,
   runs: usize,
-): void {
+): usize {
   rowTimes = 0
   firstTime = first + (skipped as i64) * step
   timeStep = step
@@ -70,7 +75,51 @@ export function findStepBuckets(
     store<i32>(runs, bucket++)
     store<i32>(runs, row, 4)
   }
-  runsEnd = runs
+  return (runsEnd = runs)
+}
+
+/**
+ * As `findBuckets`, for rows of many groups in any order. A run has ascending times and the number of a cell, which is
+ * `group * bucketCount + bucket`. Rows of a negative group join the next run, so `presence` gets a bit for each of the others.
+ */
+export function findCells(
+  times: usize,
+  groups: usize,
+  count: i32,
+  starts: usize,
+  bucketCount: i32,
+  presence: usize,
+  runs: usize,
+): usize {
+  rowTimes = times
+  runsStart = runs
+  memory.fill(presence, 0, (((count + 31) >>> 5) as usize) << 2)
+  const base = valueAt(starts, 0)
+  const last = bucketCount - 1
+  const scale = last === 0 ? 0 : (last as f64) / ((valueAt(starts, last) - base) as u64 as f64)
+  let openGroup = -1
+  let previous: i64 = 0
+  let end: i64 = 0
+  for (let row = 0; row < count; row++) {
+    const group = load<i32>(groups + ((row as usize) << 2))
+    if (group < 0) continue
+    const time = valueAt(times, row)
+    if (group !== openGroup || time <= previous || time >= end) {
+      // Interpolation search: all buckets have about the same length.
+      let bucket = min<f64>(last, ((time - base) as u64 as f64) * scale) as i32
+      while (bucket > 0 && valueAt(starts, bucket) > time) bucket--
+      while (bucket < last && valueAt(starts, bucket + 1) <= time) bucket++
+      end = bucket === last ? i64.MAX_VALUE : valueAt(starts, bucket + 1)
+      openGroup = group
+      store<i32>(runs, group * bucketCount + bucket)
+      runs += 8
+    }
+    previous = time
+    store<i32>(runs - 4, row + 1)
+    const bits = presence + ((row >>> 3) as usize)
+    store<u8>(bits, load<u8>(bits) | (1 << ((row & 7) as u8)))
+  }
+  return (runsEnd = runs)
 }
 
 /** A binary search from the bucket `first` on, which mostly is the result. */
@@ -91,13 +140,17 @@ function timeOf(row: i32): i64 {
   return rowTimes === 0 ? firstTime + (row as i64) * timeStep : valueAt(rowTimes, row)
 }
 
-/** Adds values to the totals of their buckets. `size`: bytes of an integer, 0 for floats. `presence` has a bit for each row, or is 0. */
+/**
+ * Adds values to the totals of their buckets. `size`: bytes of an integer or a boolean, 0 for floats, -8 for unsigned integers.
+ * `presence` has a bit for each row, or is 0.
+ */
 export function foldRows(kind: i32, values: usize, size: i32, presence: usize, totals: usize): void {
   if (size === 0) foldRuns<f64, f64>(kind, values, presence, totals)
   else if (size === 1) foldRuns<i8, i64>(kind, values, presence, totals)
   else if (size === 2) foldRuns<i16, i64>(kind, values, presence, totals)
   else if (size === 4) foldRuns<i32, i64>(kind, values, presence, totals)
-  else foldRuns<i64, i64>(kind, values, presence, totals)
+  else if (size === 8) foldRuns<i64, i64>(kind, values, presence, totals)
+  else foldRuns<u64, u64>(kind, values, presence, totals)
 }
 
 /** The usual functions get loops of their own, because a bucket often has only a few rows. */
@@ -145,6 +198,10 @@ function fold<Stored, Wide>(kind: i32, values: usize, from: i32, to: i32, total:
     inline.always(add<Stored>(start, end, total))
     return
   }
+  if (kind === STDDEV) {
+    addSquares<Stored>(start, end, (load<i64>(total) - ((to - from) as i64)) as f64, total)
+    return
+  }
   let best = isNew ? (load<Stored>(start) as Wide) : load<Wide>(total, 8)
   if (kind === MIN) {
     for (let at = start; at < end; at += step) {
@@ -164,16 +221,51 @@ function fold<Stored, Wide>(kind: i32, values: usize, from: i32, to: i32, total:
       greatest = select<Wide>(value, greatest, value > greatest)
     }
     store<Wide>(total, greatest, 16)
+  } else if (kind === TIMED_MIN || kind === TIMED_MAX) {
+    const row = from + peakOf<Stored>(kind === TIMED_MAX, start, end)
+    const value = load<Stored>(values + (row as usize) * step) as Wide
+    const isBetter = kind === TIMED_MAX ? value > best : value < best
+    if (!(isNew || isBetter || (value === best && timeOf(row) < load<i64>(total, 16)))) return
+    best = value
+    store<i64>(total, timeOf(row), 16)
   } else {
-    const value = load<Stored>(kind === FIRST ? start : end - step) as Wide
-    const time = timeOf(kind === FIRST ? from : to - 1)
+    const isFirst = kind === FIRST || kind === FIRST_BOOLEAN
+    const value = load<Stored>(isFirst ? start : end - step) as Wide
+    const time = timeOf(isFirst ? from : to - 1)
     const known = load<i64>(total, 16)
-    const isNearer = kind === FIRST ? time < known : time > known
-    if (!(isNew || isNearer || (time === known && value > best))) return
+    const isNearer = isFirst ? time < known : time > known
+    if (!(isNew || isNearer || (time === known && (kind === FIRST_BOOLEAN ? value < best : value > best)))) return
     best = value
     store<i64>(total, time, 16)
   }
   store<Wide>(total, best, 8)
+}
+
+/** Returns the position of the first of the greatest or least values. */
+export function peakOf<Stored>(isMax: bool, start: usize, end: usize): i32 {
+  let best = load<Stored>(start)
+  let found = start
+  for (let at = start; at < end; at += sizeof<Stored>()) {
+    const value = load<Stored>(at)
+    if (isMax ? value <= best : value >= best) continue
+    best = value
+    found = at
+  }
+  return ((found - start) / sizeof<Stored>()) as i32
+}
+
+/** Welford's algorithm. The total has `count` values so far. No division waits for the mean. */
+function addSquares<Stored>(start: usize, end: usize, count: f64, total: usize): void {
+  let mean = load<f64>(total, 8)
+  let squares = load<f64>(total, 16)
+  for (let at = start; at < end; at += sizeof<Stored>()) {
+    const value = load<Stored>(at) as f64
+    const difference = value - mean
+    mean += difference * (1 / ++count)
+    squares += difference * (value - mean)
+  }
+  store<f64>(total, mean, 8)
+  store<f64>(total, squares, 16)
 }
 
 function add<Stored>(start: usize, end: usize, total: usize): void {
@@ -182,18 +274,18 @@ function add<Stored>(start: usize, end: usize, total: usize): void {
     for (let at = start; at < end; at += 8) sum += load<f64>(at)
     store<f64>(total, sum, 8)
   } else if (sizeof<Stored>() === 8) {
-    for (let at = start; at < end; at += 8) addExactly(load<i64>(at), total)
+    for (let at = start; at < end; at += 8) addExactly(load<i64>(at), isSigned<Stored>(), total)
   } else {
     let sum: i64 = 0
     for (let at = start; at < end; at += sizeof<Stored>()) sum += load<Stored>(at) as i64
-    addExactly(sum, total)
+    addExactly(sum, true, total)
   }
 }
 
-function addExactly(value: i64, total: usize): void {
+function addExactly(value: i64, hasSign: bool, total: usize): void {
   const low = load<u64>(total, 8) + (value as u64)
   store<u64>(total, low, 8)
-  store<i64>(total, load<i64>(total, 16) + (value >> 63) + (low < (value as u64) ? 1 : 0), 16)
+  store<i64>(total, load<i64>(total, 16) + (hasSign ? value >> 63 : 0) + (low < (value as u64) ? 1 : 0), 16)
 }
 
 /** Writes the numbers and the start times of the buckets in which any call has a value. Returns how many there are. */
@@ -239,6 +331,8 @@ export function finishTotals(
     } else if (kind === SPREAD) {
       if (hasFloats) store<f64>(target + (row << 3), load<f64>(total, 16) - load<f64>(total, 8))
       else store<i64>(target + (row << 3), load<i64>(total, 16) - load<i64>(total, 8))
+    } else if (kind === STDDEV) {
+      store<f64>(target + (row << 3), sqrt(load<f64>(total, 16) / ((valueCount - 1) as f64)))
     } else if (kind === MEAN) {
       const sum = hasFloats ? load<f64>(total, 8) : nearestFloat(load<u64>(total, 8), load<i64>(total, 16))
       store<f64>(target + (row << 3), sum / (valueCount as f64))

@@ -1,4 +1,4 @@
-/** Lists the values of the rows that were cut into buckets last, each as `| number of its bucket i32 | value i64 or f64 |`. */
+/** Lists the values of the rows that were cut into buckets last, each as `| number of its bucket or cell i32 | value of 64 bits |`. */
 
 import { runsEnd, runsStart } from './fold-rows'
 

@@ -17,6 +17,7 @@ export class KeyList {
   /** 0 = the ordinal is not set: no key is empty. */
   #lengths = new Uint32Array(CAPACITY_MIN)
   #ids = new BigUint64Array(CAPACITY_MIN)
+  #idHalves = new Uint32Array(this.#ids.buffer)
 
   get byteCount(): number {
     return this.arena.byteCount + this.#refs.byteLength + this.#lengths.byteLength + this.#ids.byteLength
@@ -60,7 +61,7 @@ export class KeyList {
 
   /** The ids as 32-bit halves, low first. Reading a BigInt takes ten times as long. */
   idHalves(): Uint32Array {
-    return new Uint32Array(this.#ids.buffer)
+    return this.#idHalves
   }
 
   #grow(): void {
@@ -72,5 +73,6 @@ export class KeyList {
     this.#refs = refs
     this.#lengths = lengths
     this.#ids = ids
+    this.#idHalves = new Uint32Array(ids.buffer)
   }
 }

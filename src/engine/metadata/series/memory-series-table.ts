@@ -45,6 +45,9 @@ export interface SpellingLimits {
 /** 4 Mi spellings take 128 MiB of slots; a spelling that equals its canonical key needs no bytes of its own. */
 export const DEFAULT_SPELLING_LIMITS: SpellingLimits = { spellingCountMax: 1 << 22, spellingBytesMax: 1 << 28 }
 
+const ASKED_ID = new BigUint64Array(1)
+const ASKED_HALVES = new Uint32Array(ASKED_ID.buffer)
+
 export class MemorySeriesTable implements SeriesTable {
   /** Has no spelling of a marked series. Read this property again after each pause. */
   spellings: SpellingTable
@@ -126,10 +129,15 @@ export class MemorySeriesTable implements SeriesTable {
   }
 
   findId(id: bigint): number {
-    const mask = this.#slots.length - 1
-    for (let slot = lowBits(id) & mask; ; slot = (slot + 1) & mask) {
-      const ordinal = this.#slots[slot] - 1
-      if (ordinal < 0 || this.#keys.idOf(ordinal) === id) return ordinal
+    ASKED_ID[0] = id
+    return this.findHalves(ASKED_HALVES[0], ASKED_HALVES[1])
+  }
+
+  findHalves(low: number, high: number): number {
+    const [slots, halves] = [this.#slots, this.#keys.idHalves()]
+    for (let mask = slots.length - 1, slot = low & mask; ; slot = (slot + 1) & mask) {
+      const ordinal = slots[slot] - 1
+      if (ordinal < 0 || (halves[2 * ordinal] === low && halves[2 * ordinal + 1] === high)) return ordinal
     }
   }
 

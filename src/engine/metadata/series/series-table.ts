@@ -29,4 +29,6 @@ export interface SeriesTable {
   ordinalOfId(id: bigint): number
   /** As `ordinalOfId`, but does not keep the series. For a caller that holds it already, or uses the answer without a pause. */
   findId(id: bigint): number
+  /** As `findId`, for the unsigned halves of an id. */
+  findHalves(low: number, high: number): number
 }

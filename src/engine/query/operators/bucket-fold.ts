@@ -2,13 +2,15 @@
  * Aggregates the rows of one group after the other in the kernel. The series are not merged by time, integers stay as narrow as they
  * come, and no value becomes an object. Each bucket adds its values in the order in which they arrive.
  *
- * The kernel's memory has the starts of the buckets, then the totals of each call, then the rows that are being added.
+ * The kernel's memory has the starts of the buckets, then the totals of each call, then the rows that are being added. When the rows of
+ * many groups arrive mixed, their totals stay outside of it, in `CellTotals`.
  */
 
 import { type Column, type ColumnType, validityWordCount } from '../../domain/columns/column.js'
 import { pooledValues } from '../../domain/columns/pooled-values.js'
 import { KERNEL_START, kernel, kernelBytes, kernelWords, place, placeAfter, placeValues } from '../../kernel/kernel.js'
 import type { GroupAggregates, PushableFunction } from '../scan.js'
+import { type CellTotals, TOTAL_BYTES } from './cell-totals.js'
 import { sliceValidity } from './column-slice.js'
 import { reducedType } from './reduce.js'
 
@@ -22,12 +24,14 @@ export const FOLDED_FUNCTIONS: readonly PushableFunction[] = [
   'first',
   'last',
   'spread',
+  'stddev',
 ]
+/** The kernel's further numbers. */
+const [TIMED_MIN, TIMED_MAX, FIRST_BOOLEAN] = [9, 10, 11]
 
 /** Add at most so many rows at once, so that they stay in the processor's cache. */
 export const FOLDED_ROWS_MAX = 8192
 
-const TOTAL_BYTES = 24
 /** Of an entry that `gather` returns. */
 export const ENTRY_BYTES = 12
 /** About a millisecond. */
@@ -41,10 +45,16 @@ export type Buckets = { readonly baseNs: bigint; readonly count: number } & (
   | { readonly starts: BigInt64Array }
 )
 
-/** The function is one of `FOLDED_FUNCTIONS`. Except for `count`, the type is float or integer. */
 export interface FoldedCall {
   readonly function: PushableFunction
   readonly type: ColumnType
+  /** The call is a selector, and there is one bucket. */
+  readonly needsTime?: boolean
+}
+
+export function isFolded({ function: name, type }: FoldedCall): boolean {
+  if (type === 'boolean') return ['count', 'min', 'max', 'first', 'last', 'mode'].includes(name)
+  return type === 'string' ? name === 'count' : FOLDED_FUNCTIONS.includes(name)
 }
 
 /** Integers may be in a narrower array than 64 bits. */
@@ -52,12 +62,13 @@ export interface FoldedColumn extends Pick<Column, 'validity'> {
   readonly values: unknown
 }
 
-export type FoldedBuckets = Pick<GroupAggregates, 'rowCount' | 'buckets' | 'values'>
+export type FoldedBuckets = Pick<GroupAggregates, 'rowCount' | 'buckets' | 'values' | 'times'>
 
 export class BucketFold {
   readonly #calls: readonly FoldedCall[]
   readonly #kinds: readonly number[]
   readonly #buckets: Buckets
+  readonly #noTimes: null[]
   /** The first place after the totals. */
   readonly #free: number
   /** Whether the kernel has the totals of the open group. Otherwise `#parked` has them, or the group has no row yet. */
@@ -65,6 +76,8 @@ export class BucketFold {
   #parked: Uint8Array | null = null
   /** Of the rows whose times were set last. */
   #rowCount = 0
+  #runsAt = 0
+  #runsEnd = 0
   #valuesAt = 0
   #valueCount = 0
   /** The buckets of the last group. Most groups have the same, and then share the array. */
@@ -72,14 +85,16 @@ export class BucketFold {
 
   constructor(calls: readonly FoldedCall[], buckets: Buckets) {
     this.#calls = calls
-    this.#kinds = calls.map((call) => FOLDED_FUNCTIONS.indexOf(call.function))
+    this.#kinds = calls.map(kindOf)
     this.#buckets = buckets
+    this.#noTimes = calls.map(() => null)
     this.#free = placeAfter(this.#totalsOf(calls.length), 0)
   }
 
   /** Whether the caller should `park` and pause. */
   get isStepDone(): boolean {
-    return this.#valueCount >= VALUES_PER_STEP
+    // Parking copies the totals twice.
+    return this.#valueCount >= VALUES_PER_STEP + this.#free / 2
   }
 
   /** Call it before anything else may use the kernel. Times have to be set again afterwards. */
@@ -94,28 +109,46 @@ export class BucketFold {
     this.#place()
     const runsAt = placeTimes(this.#free)
     this.#begin(rowCount, runsAt)
-    kernel.findBuckets(this.#free, rowCount, KERNEL_START, this.#buckets.count, runsAt)
+    this.#runsEnd = kernel.findBuckets(this.#free, rowCount, KERNEL_START, this.#buckets.count, runsAt)
   }
 
   /** Begins rows with the times `firstNs + (skippedCount + i) * stepNs`. */
   setSteps(rowCount: number, firstNs: bigint, stepNs: bigint, skippedCount: number): void {
     this.#place()
     this.#begin(rowCount, this.#free)
-    kernel.findStepBuckets(firstNs, stepNs, skippedCount, rowCount, KERNEL_START, this.#buckets.count, this.#free)
+    const { count } = this.#buckets
+    this.#runsEnd = kernel.findStepBuckets(firstNs, stepNs, skippedCount, rowCount, KERNEL_START, count, this.#free)
   }
 
-  /** From this place on, others may use the kernel's memory between the calls for these rows. */
-  get freeAt(): number {
-    return this.#valuesAt
+  /** Begins rows of many groups, in any order. Returns the mask of the rows whose group is not negative. */
+  setCells(times: BigInt64Array, groups: Int32Array): Uint32Array {
+    const [rowCount, timesAt, { count }] = [times.length, this.#totalsOf(0), this.#buckets]
+    this.#placeStarts()
+    const groupsAt = placeValues(times, 0, rowCount, timesAt)
+    const maskAt = placeValues(groups, 0, rowCount, groupsAt)
+    this.#begin(rowCount, placeAfter(maskAt, 4 * validityWordCount(rowCount)))
+    this.#runsEnd = kernel.findCells(timesAt, groupsAt, rowCount, KERNEL_START, count, maskAt, this.#runsAt)
+    return new Uint32Array(kernelBytes().buffer, maskAt, validityWordCount(rowCount)).slice()
+  }
+
+  get rowCount(): number {
+    return this.#rowCount
+  }
+
+  /** The bucket or cell and the end of each run of these rows. It is a view of the kernel's memory. */
+  get runs(): Int32Array {
+    return kernelWords().subarray(this.#runsAt / 4, this.#runsEnd / 4)
   }
 
   /** Adds the values of these rows to a call. They begin at `from` in a column of the call's type. `mask` has a bit for each row that counts. */
-  add(call: number, column: FoldedColumn, from: number, mask: Uint32Array | null = null): void {
+  add(call: number, column: FoldedColumn, from: number, mask: Uint32Array | null = null, cells?: CellTotals): void {
     const { function: name, type } = this.#calls[call]
     const values = column.values as Float64Array
     const end = name === 'count' ? this.#valuesAt : placeValues(values, from, from + this.#rowCount, this.#valuesAt)
     const presenceAt = this.#placePresence(column, from, mask, end)
-    kernel.foldRows(this.#kinds[call], this.#valuesAt, sizeOf(type, values), presenceAt, this.#totalsOf(call))
+    const totalsAt = cells?.load(call, placeAfter(end, 4 * validityWordCount(this.#rowCount))) ?? this.#totalsOf(call)
+    kernel.foldRows(this.#kinds[call], this.#valuesAt, sizeOf(type, values), presenceAt, totalsAt)
+    cells?.save(call, totalsAt)
   }
 
   /** Like `add`, but returns the values with their buckets; see gather-rows.ts. The result is a view of the kernel's memory. */
@@ -125,6 +158,13 @@ export class BucketFold {
     const presenceAt = this.#placePresence(column, from, mask, placeAfter(entriesAt, this.#rowCount * ENTRY_BYTES))
     const end = kernel.gatherRows(this.#valuesAt, sizeOf(type, values), presenceAt, entriesAt)
     return kernelWords().subarray(entriesAt / 4, end / 4)
+  }
+
+  /** Opens a group with the totals that `CellTotals` has of it. */
+  resume(totals: Uint8Array): void {
+    this.#placeStarts()
+    place(totals, this.#totalsOf(0))
+    this.#isPlaced = true
   }
 
   /** Ends the group. Returns its buckets in which any call has a value, or null when there is none. */
@@ -142,7 +182,11 @@ export class BucketFold {
     this.#valueCount += count * callCount
     if (rowCount === 0) return null
     const values = this.#calls.map((_, call) => this.#finish(call, rowCount, valuesAt, presenceAt))
-    return { rowCount, buckets: this.#startsOf(rowCount, startsAt), values }
+    const timeOf = (call: number) => pooledValues('time', 1, kernelBytes(), this.#totalsOf(call) + 16)
+    const times = this.#calls.some(({ needsTime }) => needsTime)
+      ? this.#calls.map(({ needsTime }, call) => (needsTime ? timeOf(call) : null))
+      : this.#noTimes
+    return { rowCount, buckets: this.#startsOf(rowCount, startsAt), values, times }
   }
 
   #totalsOf(call: number): number {
@@ -151,19 +195,24 @@ export class BucketFold {
 
   #place(): void {
     if (this.#isPlaced) return
-    const buckets = this.#buckets
     if (this.#parked !== null) place(this.#parked, KERNEL_START)
     else {
-      if ('starts' in buckets) placeValues(buckets.starts, 0, buckets.count, KERNEL_START)
-      else kernel.fillSteps(KERNEL_START, buckets.count, buckets.baseNs, buckets.intervalNs)
+      this.#placeStarts()
       kernelBytes().fill(0, this.#totalsOf(0), this.#free)
     }
     this.#parked = null
     this.#isPlaced = true
   }
 
+  #placeStarts(): void {
+    const buckets = this.#buckets
+    if ('starts' in buckets) placeValues(buckets.starts, 0, buckets.count, KERNEL_START)
+    else kernel.fillSteps(KERNEL_START, buckets.count, buckets.baseNs, buckets.intervalNs)
+  }
+
   #begin(rowCount: number, runsAt: number): void {
     this.#rowCount = rowCount
+    this.#runsAt = runsAt
     this.#valuesAt = placeAfter(runsAt, rowCount * 8)
     this.#valueCount += VALUES_PER_COLUMN
   }
@@ -182,8 +231,11 @@ export class BucketFold {
     const { function: name, type: inputType } = this.#calls[call]
     const [kind, totals] = [this.#kinds[call], this.#totalsOf(call)]
     const found = kernel.finishTotals(kind, inputType === 'float', totals, this.#free, rowCount, valuesAt, presenceAt)
-    const type = reducedType(name, inputType) as 'float' | 'integer'
-    const values = pooledValues(type, rowCount, kernelBytes(), valuesAt)
+    const type = reducedType(name, inputType) as 'float' | 'integer' | 'unsigned' | 'boolean'
+    const values =
+      type === 'boolean'
+        ? readBooleans(name, rowCount, valuesAt)
+        : pooledValues(type, rowCount, kernelBytes(), valuesAt)
     if (found === rowCount) return { type, values, validity: null } as Column
     const validity = new Uint32Array(kernelBytes().buffer, presenceAt, validityWordCount(rowCount)).slice()
     return { type, values, validity } as Column
@@ -199,9 +251,21 @@ export class BucketFold {
   }
 }
 
-/** The kernel's `size`: the bytes of an integer, or 0 for floats. */
+function kindOf({ function: name, type, needsTime }: FoldedCall): number {
+  if (needsTime && (name === 'min' || name === 'max')) return name === 'min' ? TIMED_MIN : TIMED_MAX
+  if (type === 'boolean' && name === 'first') return FIRST_BOOLEAN
+  return FOLDED_FUNCTIONS.indexOf(name === 'mode' ? 'mean' : name)
+}
+
+/** The kernel has 0 or 1, or the mean for `mode`, which is true in a tie. */
+function readBooleans(name: PushableFunction, count: number, at: number): Uint8Array {
+  const results = new Float64Array(kernelBytes().buffer, at, count)
+  return Uint8Array.from(results, (result) => Number(name === 'mode' ? result >= 0.5 : result !== 0))
+}
+
+/** The kernel's `size`: the bytes of an integer or a boolean, 0 for floats, or -8 for unsigned integers. */
 export function sizeOf(type: ColumnType, values: Float64Array): number {
-  return type === 'integer' ? values.BYTES_PER_ELEMENT : 0
+  return type === 'integer' || type === 'boolean' ? values.BYTES_PER_ELEMENT : type === 'unsigned' ? -8 : 0
 }
 
 function isAt(numbers: Int32Array, words: Int32Array, at: number, count: number): boolean {

@@ -3,8 +3,8 @@
 import { isValid } from '../../domain/columns/column.js'
 import { emptyValues } from '../../domain/columns/empty-column.js'
 import { PackedTexts } from '../../parquet/decode-texts.js'
-import { betterOf, type Candidate, candidate, chooseRow } from '../../query/operators/choose-row.js'
-import type { AggregateCall, AggregateRequest, GroupAggregates, GroupRows, ScanField } from '../../query/scan.js'
+import { betterOf, type Candidate } from '../../query/operators/choose-row.js'
+import type { AggregateCall, AggregateRequest, GroupAggregates, ScanField } from '../../query/scan.js'
 import { weighStrings } from '../plan/estimate-blocks.js'
 import { rowCountOf, type SourceSet } from '../source-set.js'
 import { timeReader } from './block-times.js'
@@ -42,27 +42,6 @@ export async function* aggregateEnds(
     const found = searches.map(({ chosen }) => chosen[group])
     if (found.some((each) => each !== undefined)) yield oneRow(request, group, found)
   }
-}
-
-/** Computes the same from the rows of a scan. */
-export async function* endsOfRows(
-  pieces: AsyncIterable<GroupRows>,
-  request: AggregateRequest,
-): AsyncGenerator<GroupAggregates> {
-  const chosen = new Map<number, (Candidate | undefined)[]>()
-  for await (const { group, rowCount, timestamps: times, columns } of pieces) {
-    const ends = request.calls.map((call, i) => {
-      const name = call.function as 'first' | 'last'
-      const column = columns[call.field]
-      const best = chosen.get(group)?.[i]
-      const row = chooseRow(name, column, { times }, 0, rowCount)
-      if (row < 0) return best
-      const found = candidate(column, times, row)
-      return best === undefined || betterOf(name, column)(found, best) ? found : best
-    })
-    if (ends.some((end) => end !== undefined)) chosen.set(group, ends)
-  }
-  for (const [group, ends] of chosen) yield oneRow(request, group, ends)
 }
 
 /**

@@ -1,17 +1,14 @@
-/** Gets whole columns of row groups, from the cache or from the files. Most are decoded here. DuckDB reads chunks of long strings. */
+/** Gets whole columns of row groups, from the cache or from the files. */
 
 import type { ColumnType, SparseColumn } from '../../domain/columns/column.js'
-import { assert } from '../../domain/errors.js'
-import { ColumnCollector, roomFor } from '../../duckdb/column-collector.js'
-import { literalPath } from '../../duckdb/literal-path.js'
-import { quoteIdentifier } from '../../duckdb/quote-sql.js'
+import { emptyColumn } from '../../domain/columns/empty-column.js'
+import { finish, finishWith } from '../../domain/work/steps.js'
 import { decodeChunk, type NumberValues } from '../../parquet/decode-chunk.js'
 import { decodeSparse } from '../../parquet/decode-sparse.js'
 import { decodeTexts } from '../../parquet/decode-texts.js'
 import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
 import { type Codecs, openCodecs, type Unpack } from '../../parquet/open-codecs.js'
 import { isCold } from '../../registry/file-entry.js'
-import { chunksOf } from '../cold/cold-index.js'
 import { type BlockTimes, blockTimesIn, blockTimesOf } from './block-times.js'
 import type { CachedPiece } from './cached-piece.js'
 import type { ColumnCache } from './column-cache.js'
@@ -28,8 +25,8 @@ export interface StoredColumn {
 export const SERIES: StoredColumn = { column: SERIES_COLUMN, type: 'unsigned' }
 export const TIME: StoredColumn = { column: TIME_COLUMN, type: 'time' }
 
-/** The file's `literalPath` is a value of the statement. DuckDB then reads the footer once, see `joinSelection`. */
-const FILE_RELATION = 'read_parquet(?, hive_partitioning = false)'
+/** Longer chunks of strings would hold the event loop for more than about ten milliseconds. */
+const TEXT_BYTES_MAX = 6 * 2 ** 20
 
 export type ReadSparse = (column: StoredColumn) => Promise<SparseColumn>
 
@@ -58,11 +55,12 @@ export class BlockLoader {
     const cache = this.#cache
     const pieces: CachedPiece[] = []
     const parts: (FilePart & { readonly index: number; readonly key: string })[] = []
-    for (const { place, column, isKept } of reads) {
+    for (const read of reads) {
+      const { place, column, isKept } = read
       const key = keyOf(place, column.column)
       let piece = cache.get(key)
-      if (piece === undefined && !place.layout.column(column.column).isDecoded) {
-        piece = await (isKept ? cache.load(key, () => this.#collect(place, column)) : this.#collect(place, column))
+      if (piece === undefined && hasLongTexts(place, column)) {
+        piece = await (isKept ? cache.load(key, () => this.#decodeInSteps(read)) : this.#decodeInSteps(read))
       }
       if (piece === undefined) parts.push({ index: pieces.length, key, ...chunkOf(place, column) })
       pieces.push(piece!)
@@ -105,34 +103,26 @@ export class BlockLoader {
     const rowCount = place.layout.rowCountOf(place.block)
     const unpack = unpackOf(place, column, codecs)
     this.decodedByteCount += 8 * rowCount
-    if (column.type === 'string') return compactColumn(decodeTexts(bytes, unpack, rowCount))
+    if (column.type === 'string') return compactColumn(finish(decodeTexts(bytes, unpack, rowCount)))
     const runsIn = column === SERIES ? seriesRunsIn : column === TIME ? blockTimesIn : undefined
     const room = runsIn === undefined ? roomForRead(place, column, rowCount) : scratchFor(column, rowCount)
     const decoded = { values: room.values as NumberValues, validity: null }
     return decodeChunk<Piece>(bytes, unpack, decoded, runsIn) ?? pieceOf(column, { type: column.type, ...decoded })
   }
 
-  async #collect({ file, layout, block }: BlockPlace, column: StoredColumn): Promise<Piece> {
-    const first = layout.groupStarts[block]
-    const rowCount = layout.rowCountOf(block)
-    this.decodedByteCount += 8 * rowCount
-    const collector = new ColumnCollector([column.type], rowCount)
-    // A column of this name hides DuckDB's number of the row.
-    const isNumberHidden = [...layout.names].some((name) => name.toLowerCase() === 'file_row_number')
-    const rows = isNumberHidden
-      ? `LIMIT ${rowCount} OFFSET ${first}`
-      : `WHERE file_row_number BETWEEN ${first} AND ${first + rowCount - 1}`
-    const sql = `SELECT ${quoteIdentifier(column.column)} FROM ${FILE_RELATION} ${rows}`
-    const { duckdb, files } = this.#access
-    const ranges = () => chunksOf(layout, [column.column], isNumberHidden ? null : block)
-    await files.bytesOf(file).withRanges(file, ranges, (path) => duckdb.collect(sql, [literalPath(path)], collector))
-    assert(collector.rowCount === rowCount, 'a row group has the rows its file says')
-    return pieceOf(column, collector.take().columns[0])
+  async #decodeInSteps({ place, column }: ColumnRead): Promise<Piece> {
+    const [bytes, codecs] = [await this.#copy(chunkOf(place, column)), await openCodecs()]
+    const steps = decodeTexts(bytes, unpackOf(place, column, codecs), place.layout.rowCountOf(place.block))
+    return compactColumn(await finishWith(steps, this.#access.pause))
   }
 }
 
 export function keyOf({ file, block }: BlockPlace, column: string): string {
   return `${file.id}/${block}/${column}`
+}
+
+function hasLongTexts({ layout, block }: BlockPlace, { column, type }: StoredColumn): boolean {
+  return type === 'string' && layout.unpackedBytesOf(column, block) > TEXT_BYTES_MAX
 }
 
 function chunkOf(place: BlockPlace, { column }: StoredColumn): FilePart {
@@ -152,7 +142,7 @@ export function roomForRead(
 ): BlockColumn {
   const bounds = type === 'integer' ? layout.column(column).bounds : null
   const Values = bounds && narrowTypeOf(bounds.min[block], bounds.max[block])
-  return Values ? { type, values: new Values(rowCount), validity: null } : roomFor(type, rowCount)
+  return Values ? { type, values: new Values(rowCount), validity: null } : emptyColumn(type, rowCount)
 }
 
 function pieceOf(column: StoredColumn, collected: BlockColumn): Piece {

@@ -4,14 +4,12 @@ import type { TimeRange } from '../../domain/time-range.js'
 import { PAGE_ROWS_MIN } from '../../parquet/encode/page-size.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import type { ScanGroup } from '../../query/scan.js'
-import type { FileColumn } from '../../registry/column-list.js'
 import { isCold } from '../../registry/file-entry.js'
 import { coveredShare, type FileSource, rowCountOf, spanOf } from '../source-set.js'
 
 export interface PageDemand {
   readonly seriesCount: number
   readonly tableSeriesCount: number
-  readonly columns: readonly (FileColumn | null)[]
   /** Null: only the first or last rows. */
   readonly range: TimeRange | null
   /** See `READ_LIMITS`. */
@@ -22,7 +20,6 @@ export interface PageDemand {
 export function choosePages(source: FileSource, layout: FileLayout, demand: PageDemand): number | null {
   // A request to the bucket costs more than a whole row group.
   if (!layout.hasPageIndex || isCold(source.file)) return null
-  if (demand.columns.some((each) => each !== null && !layout.column(each.column).isDecoded)) return null
   const { seriesCount, tableSeriesCount, range, pagedShareMax } = demand
   const share = range === null ? 0 : coveredShare(spanOf(source), range)
   const wantedRows = (share * rowCountOf(source)) / Math.max(1, tableSeriesCount)

@@ -7,6 +7,8 @@ import { castColumn } from '../../domain/columns/cast-column.js'
 import type { Column } from '../../domain/columns/column.js'
 import { missingColumn } from '../../domain/columns/empty-column.js'
 import { halvesOf, INLINE_VALUES_MAX } from '../../domain/columns/halves-of.js'
+import { pooledValues } from '../../domain/columns/pooled-values.js'
+import { takeValidity, takeValues } from '../../domain/columns/take-values.js'
 import { type FieldType, isNumeric } from '../../domain/field-type.js'
 import { KERNEL_START, kernel, kernelBytes, placeAfter, placeValues } from '../../kernel/kernel.js'
 import type { PackedTexts } from '../../parquet/decode-texts.js'
@@ -48,6 +50,23 @@ export function expandColumn(column: BlockColumn, from: number, to: number): Col
     return { type, values: widen(values as Int32Array, from, to), validity }
   }
   return { type, values: values.slice(from, to), validity } as Column
+}
+
+/** Copies some rows in any order, and converts them to a type. Null is a column that a source lacks. */
+export function takeRows(column: BlockColumn | null, rows: readonly number[], type: FieldType): Column {
+  if (column === null) return missingColumn(type, rows.length)
+  const { values } = column
+  const isNarrow = column.type === 'integer' && !(values instanceof BigInt64Array)
+  if (!isNarrow && column.type !== 'string') return castColumn(takeValues(column as Column, rows), type)
+  const taken = isNarrow ? takeWidened(values as Int32Array, rows) : rows.map((row) => values.at(row))
+  return castColumn({ type: column.type, values: taken, validity: takeValidity(column.validity, rows) } as Column, type)
+}
+
+function takeWidened(values: Int8Array | Int16Array | Int32Array, rows: readonly number[]): BigInt64Array {
+  const wide = pooledValues('integer', rows.length)
+  const halves = halvesOf(wide)
+  for (let i = 0; i < rows.length; i++) halves[2 * i + 1] = (halves[2 * i] = values[rows[i]]) >> 31
+  return wide
 }
 
 /** Returns rows `[from, to)` in a type other than the stored one. It does not use the kernel, so the kernel's callers may call it. */

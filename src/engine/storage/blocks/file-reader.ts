@@ -1,7 +1,7 @@
 /**
  * Reads a few series of Parquet files. A file is sorted by (`_series`, `time`), and its footer tells the first and the last series of
  * each row group. So a query reads only the row groups (*blocks*) with its series, or only some of their pages. The cache keeps
- * the blocks that were decoded, and most queries need no SQL.
+ * the blocks that were decoded.
  */
 
 import { withRoom } from '../../domain/collections/with-room.js'

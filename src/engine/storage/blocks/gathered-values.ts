@@ -3,20 +3,19 @@
  * bucket. A counting sort then puts those of each bucket together, so the series are never merged by time.
  */
 
-import { partition } from 'es-toolkit'
 import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import { pooledValues } from '../../domain/columns/pooled-values.js'
 import { selectInSteps } from '../../domain/work/select-in-steps.js'
 import { sortInSteps } from '../../domain/work/sort-in-steps.js'
 import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
-import { standardDeviation } from '../../query/operators/accumulate.js'
 import { ENTRY_BYTES } from '../../query/operators/bucket-fold.js'
 import { gatherColumn } from '../../query/operators/column-slice.js'
+import { reducedType } from '../../query/operators/reduce.js'
 import { percentileRank } from '../../query/operators/reducers/collecting-reducers.js'
 import { meanOfMiddles } from '../../query/operators/reducers/deviation-reducers.js'
 import type { AggregateCall, GroupAggregates, PushableFunction } from '../../query/scan.js'
 
-export const GATHERED_FUNCTIONS: readonly PushableFunction[] = ['stddev', 'median', 'percentile']
+export const GATHERED_FUNCTIONS: readonly PushableFunction[] = ['median', 'percentile', 'count-distinct']
 
 const ENTRY_WORDS = ENTRY_BYTES / 4
 /** An entry, and the sorted value. */
@@ -28,17 +27,21 @@ const VALUES_PER_STEP = 8 * PIECE_ROWS
 /** Throws `limit-exceeded`. */
 export type TakeMemory = (byteCount: number) => void
 
-type Numbers = Float64Array | BigInt64Array
+export type NumberType = 'float' | 'integer' | 'unsigned'
 
-/** The values of one field in the open group. */
+type Numbers = Float64Array | BigInt64Array | BigUint64Array
+
+/** The values of one field in the open groups. */
 export class GatheredValues {
-  readonly #type: 'float' | 'integer'
+  readonly #type: NumberType
   readonly #bucketCount: number
   readonly #takeMemory: TakeMemory
   #entries = new Int32Array(0)
   #end = 0
+  /** By bucket, those that have not been taken yet. */
+  #sorted: Numbers = new Float64Array(0)
 
-  constructor(type: 'float' | 'integer', bucketCount: number, takeMemory: TakeMemory) {
+  constructor(type: NumberType, bucketCount: number, takeMemory: TakeMemory) {
     this.#type = type
     this.#bucketCount = bucketCount
     this.#takeMemory = takeMemory
@@ -56,32 +59,32 @@ export class GatheredValues {
     this.#end = end
   }
 
-  /** Ends the group, and returns a column for each call. `counts` has the number of values in each of the group's buckets. */
-  *finish(calls: readonly AggregateCall[], counts: BigInt64Array): Steps<Column[]> {
-    const sorted = yield* this.#sortByBucket()
+  /** Ends the first open group, and returns a column for each call. `counts` has the number of values in each of its buckets. */
+  *take(calls: readonly AggregateCall[], counts: BigInt64Array): Steps<Column[]> {
+    const sorted = this.#end > 0 ? yield* this.#sortByBucket() : this.#sorted
     const columns = calls.map((call) => {
-      const type = call.function === 'percentile' ? this.#type : 'float'
+      const type = reducedType(call.function, this.#type) as NumberType
       return {
         type,
         values: pooledValues(type, counts.length),
         validity: new Uint32Array(validityWordCount(counts.length)),
       }
     })
-    // A rank reorders the values, which the last digits of `stddev` would show.
-    const order = partition([...calls.keys()], (call) => calls[call].function === 'stddev').flat()
-    for (let row = 0, from = 0, pausedAt = 0; row < counts.length; row++) {
+    let from = 0
+    for (let row = 0, pausedAt = 0; row < counts.length; row++) {
       const values = sorted.subarray(from, (from += Number(counts[row])))
       if (values.length === 0) continue
-      for (const call of order) {
+      for (let call = 0; call < calls.length; call++) {
         const result = yield* compute(calls[call], values)
         if (result === null) continue
-        columns[call].values[row] = columns[call].type === 'integer' ? BigInt(result) : result
+        columns[call].values[row] = columns[call].type === 'float' ? result : BigInt(result)
         setValid(columns[call].validity, row)
       }
       if ((from - pausedAt) * calls.length < VALUES_PER_STEP) continue
       pausedAt = from
       yield null
     }
+    this.#sorted = sorted.subarray(from)
     return columns as Column[]
   }
 
@@ -100,12 +103,14 @@ export class GatheredValues {
       placeEntries(entries, at, Math.min(end, at + step), places, halves)
       if (end > step) yield null
     }
-    return this.#type === 'integer' && areExactFloats(halves) ? toFloatsInPlace(halves) : sorted
+    return this.#type !== 'float' && areExactFloats(halves, this.#type === 'integer' ? -(2 ** 21) : 0)
+      ? toFloatsInPlace(halves)
+      : sorted
   }
 }
 
-function areExactFloats(halves: Int32Array): boolean {
-  for (let at = 1; at < halves.length; at += 2) if (halves[at] >= 2 ** 21 || halves[at] < -(2 ** 21)) return false
+function areExactFloats(halves: Int32Array, highMin: number): boolean {
+  for (let at = 1; at < halves.length; at += 2) if (halves[at] >= 2 ** 21 || halves[at] < highMin) return false
   return true
 }
 
@@ -131,13 +136,18 @@ function placeEntries(entries: Int32Array, from: number, to: number, places: Int
 
 function* compute({ function: name, argument }: AggregateCall, values: Numbers): Steps<number | bigint | null> {
   const count = values.length
-  if (name === 'stddev')
-    return standardDeviation(values instanceof Float64Array ? values : Float64Array.from(values, Number), count)
+  if (name === 'count-distinct') return countDistinct(yield* sortInSteps(values))
   const rank = name === 'median' ? count >>> 1 : percentileRank(count, argument)
   if (rank === null) return null
   const value = yield* select(values, rank)
   if (name === 'percentile') return value
   return count % 2 === 1 ? Number(value) : meanOfMiddles(yield* select(values, rank - 1), value)
+}
+
+function countDistinct(sorted: Numbers): number {
+  let count = 1
+  for (let i = 1; i < sorted.length; i++) if (sorted[i] !== sorted[i - 1]) count++
+  return count
 }
 
 function* select(values: Numbers, rank: number): Steps<number | bigint> {

@@ -118,7 +118,7 @@ export class LookupBatch {
     const { file } = source
     const rows = reader.cachedBlock({ file, layout, block, columns })
     const range = isLimited(lookup) ? null : lookup.range
-    const demand = { seriesCount: this.#seriesCount, tableSeriesCount, pagedShareMax, range, columns }
+    const demand = { seriesCount: this.#seriesCount, tableSeriesCount, pagedShareMax, range }
     const isPaged = rows === undefined && lookup.located === null && choosePages(source, layout, demand) !== null
     return { file, layout, block, columns, owner, isPaged, lookups: [], rows }
   }

@@ -1,43 +1,79 @@
-/** Evaluates comparisons of fields in the kernel. The result is a bitmap, which takes the place of a column's validity. */
+/**
+ * Evaluates conditions on fields. The result is a *mask*: a bitmap of the rows that pass, which can take the place of a column's validity.
+ * The kernel compares fields with numbers and booleans, AND and OR combine words, and `compileRowCondition` decides everything else.
+ */
 
-import { validityWordCount } from '../../domain/columns/column.js'
-import { kernel, kernelWords, placeAfter, placeValues } from '../../kernel/kernel.js'
+import { type Column, setValid, validityWordCount } from '../../domain/columns/column.js'
+import type { Steps } from '../../domain/work/steps.js'
+import type { Expr } from '../../influxql/ast.js'
+import { KERNEL_START, kernel, kernelWords, placeAfter, placeValues } from '../../kernel/kernel.js'
 import { sizeOf } from '../../query/operators/bucket-fold.js'
 import { sliceValidity } from '../../query/operators/column-slice.js'
-import type { ScanField } from '../../query/scan.js'
-import type { Comparison, Comparisons } from '../plan/read-comparisons.js'
+import { type ColumnLookup, compileRowCondition, findPassing } from '../../query/operators/row-condition.js'
+import { referredField, type ScanField } from '../../query/scan.js'
+import { type Comparison, type Comparisons, readComparisons } from '../plan/read-comparisons.js'
 import { castRows } from './compact-column.js'
-import type { RowSlice } from './row-slice.js'
+import { columnOf, type RowSlice } from './row-slice.js'
 
 /** The outcomes that pass, in the bits of `compareRows`. */
 const PASSING = { '<': 0b0010, '>': 0b0100, '=': 0b1000, '<=': 0b1010, '>=': 0b1100, '!=': 0b0111 }
+/** What `compareRows` may read behind the last row. */
+const OVERREAD_BYTES = 256
 
-export interface MaskedRows extends Pick<RowSlice, 'columns' | 'from' | 'to'> {
-  readonly fields: readonly ScanField[]
-  /** The kernel's memory is free from this place on. */
-  readonly freeAt: number
-}
+export class RowMasker {
+  readonly #fields: readonly ScanField[]
+  readonly #conditions = new Map<Expr, Comparisons>()
 
-/** Returns a bit for each row. No bit behind the last row is set. */
-export function maskRows(condition: Comparisons, rows: MaskedRows): Uint32Array {
-  if (!('operands' in condition)) return compare(condition, rows)
-  const [mask, ...others] = condition.operands.map((operand) => maskRows(operand, rows))
-  for (const other of others) {
-    if (condition.op === 'AND') intersectMasks(mask, other)
-    else for (let word = 0; word < mask.length; word++) mask[word] |= other[word]
+  constructor(fields: readonly ScanField[]) {
+    this.#fields = fields
   }
-  return mask
+
+  /** Returns a bit for each row, from `slice.from` on. No bit behind the last row is set. It overwrites the kernel's memory. */
+  mask(filter: Expr, slice: RowSlice): Steps<Uint32Array> {
+    const read = () => readComparisons(filter, this.#fields) ?? { expr: filter }
+    return this.#mask(this.#conditions.getOrInsertComputed(filter, read), slice)
+  }
+
+  *#mask(condition: Comparisons, slice: RowSlice): Steps<Uint32Array> {
+    if ('field' in condition) return compare(condition, slice, this.#fields[condition.field])
+    if ('expr' in condition) {
+      const passes = compileRowCondition(condition.expr, lookUpIn(slice, this.#fields), 'missing')
+      const mask = new Uint32Array(validityWordCount(slice.to - slice.from))
+      for (const row of yield* findPassing(slice.to - slice.from, passes)) setValid(mask, row)
+      return mask
+    }
+    const mask = yield* this.#mask(condition.operands[0], slice)
+    for (const operand of condition.operands.slice(1)) {
+      const other = yield* this.#mask(operand, slice)
+      if (condition.op === 'AND') intersectMasks(mask, other)
+      else for (let word = 0; word < mask.length; word++) mask[word] |= other[word]
+    }
+    return mask
+  }
 }
 
-function compare({ op, field, literal }: Comparison, { columns, from, to, fields, freeAt }: MaskedRows): Uint32Array {
+/** Copies the columns of a slice that a condition asks for. */
+export function lookUpIn(slice: RowSlice, fields: readonly ScanField[]): ColumnLookup {
+  const read: Column[] = []
+  return (reference) => {
+    const index = referredField(fields, reference)
+    return index < 0 ? null : (read[index] ??= columnOf(slice, index, fields[index]))
+  }
+}
+
+function compare(
+  { op, field, literal }: Comparison,
+  { columns, from, to }: RowSlice,
+  { type }: ScanField,
+): Uint32Array {
   const mask = new Uint32Array(validityWordCount(to - from))
-  const [stored, { type }] = [columns[field], fields[field]]
+  const stored = columns[field]
   if (stored === null) return mask
   const [column, first] = stored.type === type ? [stored, from] : [castRows(stored, from, to, type), 0]
   const [values, end] = [column.values as Float64Array, first + to - from]
-  const maskAt = placeValues(values, first, end, freeAt)
-  placeAfter(maskAt, mask.byteLength)
-  kernel.compareRows(PASSING[op], freeAt, sizeOf(type, values), to - from, literal, maskAt)
+  const maskAt = placeValues(values, first, end, KERNEL_START)
+  placeAfter(maskAt, mask.byteLength + OVERREAD_BYTES)
+  kernel.compareRows(PASSING[op], KERNEL_START, sizeOf(type, values), to - from, literal, maskAt)
   const words = kernelWords()
   for (let word = 0; word < mask.length; word++) mask[word] = words[maskAt / 4 + word]
   const validity = sliceValidity(column.validity, first, end)
@@ -47,4 +83,14 @@ function compare({ op, field, literal }: Comparison, { columns, from, to, fields
 
 function intersectMasks(mask: Uint32Array, other: Uint32Array): void {
   for (let word = 0; word < mask.length; word++) mask[word] &= other[word]
+}
+
+/** Lists the rows of a mask, ascending. Its first bit is the row `firstRow`. */
+export function rowsOfMask(mask: Uint32Array, firstRow = 0): number[] {
+  const rows: number[] = []
+  for (let word = 0; word < mask.length; word++) {
+    for (let bits = mask[word] | 0; bits !== 0; bits &= bits - 1)
+      rows.push(firstRow + 32 * word + 31 - Math.clz32(bits & -bits))
+  }
+  return rows
 }

@@ -39,7 +39,7 @@ export function* mergeSeries(group: number, all: readonly SeriesSlices[], reques
     const order = yield* orderRows(rows, span.length, request)
     const rowCount = Math.min(rowsLeft, order?.length ?? rows.rowCount)
     if (order === null) yield { ...rows, rowCount }
-    else yield* takeRows(rows, order.subarray(0, rowCount))
+    else yield* takePieces(rows, order.subarray(0, rowCount))
     rowsLeft -= rowCount
     if (rowsLeft === 0) return
   }
@@ -75,7 +75,8 @@ function* orderRows(rows: GroupRows, seriesCount: number, request: ScanRequest):
   return request.isDescending && rowCount > 1 ? (order ?? countUp(rowCount)).reverse() : order
 }
 
-function* takeRows({ group, timestamps, series, columns }: GroupRows, order: Int32Array): Pieces<GroupRows> {
+/** Returns some rows in pieces. */
+export function* takePieces({ group, timestamps, series, columns }: GroupRows, order: Int32Array): Pieces<GroupRows> {
   const rowCountMax = Math.max(PIECE_ROWS_MIN, Math.ceil(PIECE_VALUES / Math.max(2, columns.length)))
   for (let from = 0; from < order.length; from += rowCountMax) {
     if (from > 0) yield null

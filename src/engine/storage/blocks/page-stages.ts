@@ -1,3 +1,4 @@
+import { finish } from '../../domain/work/steps.js'
 import { decodePages, type NumberValues, type UnpackedPage } from '../../parquet/decode-chunk.js'
 import { findTexts, makeTexts } from '../../parquet/decode-texts.js'
 import { sliceValidity } from '../../query/operators/column-slice.js'
@@ -129,7 +130,7 @@ export function decodeField(pages: Pages, nextPage: () => UnpackedPage): void {
   const { place, cursor, column, field, firstRow } = pages
   const [from, to] = [pages.from - firstRow, pages.to - firstRow]
   if (column.type === 'string') {
-    const found = findTexts(nextPage, pages.rowCount)
+    const found = finish(findTexts(nextPage, pages.rowCount))
     const values = makeTexts({ ...found, bounds: found.bounds.slice(2 * from, 2 * to) })
     cursor.columns[field] = { type: 'string', values, validity: sliceValidity(found.validity, from, to) }
   } else {

@@ -141,15 +141,15 @@ function* copyPiece(rows: MemtableTable, found: readonly number[], fields: reado
     // A memtable spans shard groups, in which a field may have different types.
     for (const index of rows.shapes.indexesOf(name)) {
       const stored = list.read(index)
-      if (stored !== null) joined = coalesce(joined, castColumn(stored, type))
+      if (stored !== null)
+        joined = joined === null ? castColumn(stored, type) : coalesce(joined, castColumn(stored, type))
     }
     return joined ?? missingColumn(type, found.length)
   })
   return { times, columns }
 }
 
-function coalesce(first: Column | null, second: Column): Column {
-  if (first === null) return second
+export function coalesce(first: Column, second: Column): Column {
   return gather(first.type, first.values.length, (row) => [isValid(first.validity, row) ? first : second, row])
 }
 

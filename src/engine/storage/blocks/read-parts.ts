@@ -7,7 +7,6 @@
  */
 
 import { eachAtOnce } from '../../domain/work/each-at-once.js'
-import type { Duckdb } from '../../duckdb/duckdb.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import { type Codecs, openCodecs } from '../../parquet/open-codecs.js'
 import type { FileColumn } from '../../registry/column-list.js'
@@ -22,7 +21,6 @@ export interface BlockColumns extends BlockPlace {
 }
 
 export interface FileAccess {
-  readonly duckdb: Duckdb
   readonly files: Pick<StoredFiles, 'pathOf' | 'watch' | 'isWatched' | 'bytesOf' | 'disk'>
   readonly pause: () => Promise<void>
 }

@@ -14,6 +14,8 @@ export interface RowSlice extends RowRun {
   readonly columns: readonly (BlockColumn | null)[]
   /** The arrays are those of a segment: they belong to this read, and have the requested types. */
   readonly isCopy?: true
+  /** Only for `GroupFolder`: a bit for each row that counts, from `from` on. */
+  readonly mask?: Uint32Array
 }
 
 export function sliceOf({ times, columns }: SeriesSegment): RowSlice {

@@ -1,20 +1,23 @@
-/** Scans from decoded blocks and memtables, without SQL: all rows of each group, or only the first ones. */
+/** Scans from decoded blocks and memtables, series by series: all rows of each group, or only the first ones. */
 
+import { takeTimes } from '../../domain/columns/take-values.js'
 import type { QueryMemory } from '../../domain/work/memory-budget.js'
-import { finishWith, type Steps } from '../../domain/work/steps.js'
+import { finishWith, mapColumnsInSteps, type Steps } from '../../domain/work/steps.js'
 import { decidingFieldCount, type GroupRows, type ScanRequest } from '../../query/scan.js'
 import type { BlocksPlan } from '../plan/plan-read.js'
 import type { SourceSet } from '../source-set.js'
 import { countSeries } from './choose-pages.js'
+import { takeRows } from './compact-column.js'
 import type { SeriesSlices } from './cut-spans.js'
 import { EndReader } from './end-reader.js'
-import { filterSlice } from './filter-slice.js'
 import { isAnyValid } from './first-rows.js'
 import { SHORT_ROWS_MAX } from './join-slices.js'
 import type { BlockContext } from './lookup-batch.js'
+import { RowMasker, rowsOfMask } from './mask-rows.js'
 import { mergeSeries } from './merge-series.js'
-import { type RowSlice, segmentOf, sliceOf } from './row-slice.js'
+import { type RowSlice, segmentOf, sliceOf, timesIn } from './row-slice.js'
 import { type GroupMember, listMembers, SeriesReader } from './series-reader.js'
+import type { SeriesSegment } from './series-segment.js'
 import { ofFirstField, withAllFields } from './with-all-fields.js'
 
 /** With this many series for each row of the result, most series need not decode their fields. */
@@ -78,9 +81,11 @@ async function* scanGroups(
   { pause }: BlockContext,
   isCopied: boolean,
 ): AsyncGenerator<GroupRows> {
+  const masker = new RowMasker(request.fields)
   let all: SeriesSlices[] = []
   for await (const batch of batches) {
-    if (isCopied || batch.some(({ filter }) => filter !== null)) await finishWith(copyRows(batch, request), pause)
+    if (isCopied || batch.some(({ filter }) => filter !== null))
+      await finishWith(copyRows(batch, request, masker), pause)
     for (const member of batch) {
       if (member.slices.length > 0) all.push(member)
       if (!member.isLast || all.length === 0) continue
@@ -94,15 +99,30 @@ async function* scanGroups(
 }
 
 /** Replaces the slices by copies of the rows that meet the condition. */
-function* copyRows(batch: readonly GroupMember[], request: ScanRequest): Steps<void> {
+function* copyRows(batch: readonly GroupMember[], request: ScanRequest, masker: RowMasker): Steps<void> {
   for (const member of batch) {
     const { filter } = member
     const copies: RowSlice[] = []
     for (const slice of member.slices) {
-      const segment = filter === null ? segmentOf(slice, request.fields) : yield* filterSlice(slice, filter, request)
+      const segment =
+        filter === null
+          ? segmentOf(slice, request.fields)
+          : yield* copyMasked(slice, yield* masker.mask(filter, slice), request)
       if (segment !== null) copies.push(sliceOf(segment))
       if ((slice.to - slice.from) * request.fields.length > SHORT_ROWS_MAX) yield null
     }
     member.slices = copies
+  }
+}
+
+/** Returns the output fields, or null when no row passes. */
+function* copyMasked(slice: RowSlice, mask: Uint32Array, request: ScanRequest): Steps<SeriesSegment | null> {
+  const rows = rowsOfMask(mask, slice.from)
+  if (rows.length === 0) return null
+  const outputs = request.fields.slice(0, request.outputFieldCount)
+  if (rows.length === slice.to - slice.from) return segmentOf(slice, outputs)
+  return {
+    times: takeTimes(timesIn(slice), rowsOfMask(mask)),
+    columns: yield* mapColumnsInSteps(outputs, rows.length, ({ type }, i) => takeRows(slice.columns[i], rows, type)),
   }
 }

@@ -56,7 +56,7 @@ function startsOfRuns(times: BigInt64Array): number[] {
 }
 
 /** A run without a value gives its first row. */
-function newestValidRows({ validity }: Column, starts: readonly number[], rowCount: number): number[] {
+export function newestValidRows({ validity }: Column, starts: readonly number[], rowCount: number): number[] {
   return starts.map((start, run) => {
     let row = (run + 1 < starts.length ? starts[run + 1] : rowCount) - 1
     while (row > start && !isValid(validity, row)) row--

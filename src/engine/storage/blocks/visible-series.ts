@@ -1,5 +1,5 @@
 /**
- * Finds the series of a local file that are still visible after deletes, and whether there are any. It decodes the series of as few row
+ * Finds the series of a file that are still visible after deletes, and whether there are any. It decodes the series of as few row
  * groups as it can, and their times only for a series of which some times are hidden. The file must be pinned.
  */
 
@@ -15,7 +15,7 @@ import { findSeries, searchIds } from './series-runs.js'
 /** A search in the list takes as long as about this many steps through it. */
 export const SEARCH_STEPS = 16
 
-interface Access {
+export interface Access {
   readonly fileReader: FileReader
   readonly pause: () => Promise<void>
 }

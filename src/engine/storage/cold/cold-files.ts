@@ -112,33 +112,15 @@ export class ColdFiles implements FileBytes {
     })
   }
 
-  async withRanges<T>(
-    file: FileEntry,
-    ranges: () => readonly ByteRange[],
-    work: (path: string) => Promise<T>,
-  ): Promise<T> {
+  /** Calls `work` if the cache has all of the file, so that its reads send no request. Returns whether it did. */
+  async ifCached(file: FileEntry, work: () => Promise<void>): Promise<boolean> {
     await this.cache.load()
+    if (this.cache.bytesOf(file) < file.byteCount) return false
     const unpin = this.cache.pin(file)
     try {
-      const needed = isFetchedWhole(file) ? [wholeOf(file)] : [...ranges(), await this.#tailOf(file)]
-      await this.#fill(file, needed)
-      return await work(this.cache.pathOf(file)).finally(async () => {
-        if (!(await this.#hasRanges(file, needed))) throw lostError(file)
-      })
-    } finally {
-      unpin()
-    }
-  }
-
-  /** Calls `work` with the file's path if the cache has all of it, else returns null. Sends no request for its rows. */
-  async ifCached<T>(file: FileEntry, work: (path: string) => Promise<T>): Promise<T | null> {
-    await this.cache.load()
-    if (this.cache.bytesOf(file) < file.byteCount) return null
-    const unpin = this.cache.pin(file)
-    try {
-      if (!(await this.#isWhole(file))) return null
-      const result = await work(this.cache.pathOf(file))
-      return (await this.#isWhole(file)) ? result : null
+      if (!(await this.#isWhole(file))) return false
+      await work()
+      return true
     } finally {
       unpin()
     }

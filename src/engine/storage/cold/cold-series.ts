@@ -4,17 +4,16 @@
  * if the cache has the file. Otherwise the series counts as present.
  */
 
-import { ALL_TIME, isInside, type TimeRange } from '../../domain/time-range.js'
+import { isInside, type TimeRange } from '../../domain/time-range.js'
 import { hiddenRanges } from '../../domain/tombstone.js'
-import type { Duckdb } from '../../duckdb/duckdb.js'
+import { type Access, findVisibleSeries } from '../blocks/visible-series.js'
 import type { FileSource } from '../source-set.js'
-import { compileRelation } from '../sql/compile-relation.js'
 import type { ColdFiles } from './cold-files.js'
 
 /** Returns the visible ones among the series that `isAsked` accepts; null when the local index is missing. */
 export async function visibleColdSeries(
   cold: ColdFiles,
-  duckdb: Duckdb,
+  access: Access,
   source: FileSource,
   isAsked: (id: bigint) => boolean,
 ): Promise<bigint[] | null> {
@@ -30,19 +29,9 @@ export async function visibleColdSeries(
     else if (!isCovered(ranges, series.firstNs[i], series.lastNs[i])) unsure.push(id)
   }
   if (unsure.length === 0) return visible
-  const read = await cold.ifCached(source.file, (path) => seriesWithRows(duckdb, { ...source, path }, unsure))
-  return visible.concat(read ?? unsure)
-}
-
-/** Reads the file, and returns those of `ids` that have visible rows. */
-async function seriesWithRows(duckdb: Duckdb, source: FileSource, ids: readonly bigint[]): Promise<bigint[]> {
-  const found: bigint[] = []
-  const set = { sources: [source], dirtySpans: [] }
-  const sql = `SELECT DISTINCT _series FROM (${compileRelation(set, [], ALL_TIME, `_series IN (${ids.join(', ')})`)})`
-  for await (const { rowCount, columns } of duckdb.stream(sql, [], ['unsigned'], null)) {
-    for (let row = 0; row < rowCount; row++) found.push((columns[0].values as BigUint64Array)[row])
-  }
-  return found
+  const found = new Set<bigint>()
+  const isRead = await cold.ifCached(source.file, () => findVisibleSeries(access, source, new Set(unsure), found))
+  return visible.concat(isRead ? [...found] : unsure)
 }
 
 function isCovered(ranges: readonly TimeRange[], firstNs: bigint, lastNs: bigint): boolean {

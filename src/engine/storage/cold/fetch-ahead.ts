@@ -3,6 +3,7 @@
  * need of its cold files, in two rounds for all files together: their tails, then the chunks that the footers name.
  */
 
+import { pushAll } from '../../domain/collections/push-all.js'
 import { isStampField } from '../../domain/stamp-field.js'
 import { eachAtOnce } from '../../domain/work/each-at-once.js'
 import type { EndSignal } from '../../domain/work/ending.js'
@@ -11,16 +12,18 @@ import { SERIES_COLUMN, TIME_COLUMN } from '../../parquet/name-columns.js'
 import { openCodecs } from '../../parquet/open-codecs.js'
 import { throwIfEnded, untilEnded } from '../../query/pace.js'
 import type { ScanRequest } from '../../query/scan.js'
-import type { FileEntry } from '../../registry/file-entry.js'
+import { type FileEntry, isCold } from '../../registry/file-entry.js'
 import { GETS_AT_A_TIME } from '../../tier/object-requests.js'
 import type { ByteRange } from '../../tier/tier-options.js'
 import { blocksOf, type FileReader } from '../blocks/file-reader.js'
 import type { BlockContext } from '../blocks/lookup-batch.js'
+import type { BlockColumns } from '../blocks/read-parts.js'
 import type { ColdFiles } from './cold-files.js'
 import { bytesIn, chunksOf, requestsFor } from './cold-index.js'
 import { diskBytesIn, isFetchedWhole } from './cold-reads.js'
 
 const LOOKUPS_PER_PAUSE = 2048
+const FETCHED_BYTES_MAX = 64 * 2 ** 20
 
 export interface ColdRead {
   readonly cold: ColdFiles
@@ -58,7 +61,39 @@ export async function fetchAhead(context: BlockContext, read: ColdRead): Promise
   return true
 }
 
-export async function fetchLayouts(
+/** For a read in file order, which may be larger than the cache. Fetches the cold ones among the first blocks, and returns their number. */
+export async function fetchFirstBlocks(
+  reader: FileReader,
+  cold: ColdFiles,
+  places: readonly BlockColumns[],
+  signal: EndSignal,
+): Promise<number> {
+  const wanted = new Map<FileEntry, ByteRange[]>()
+  let count = 0
+  for (
+    let byteCount = 0;
+    count < places.length && byteCount <= Math.min(FETCHED_BYTES_MAX, cold.readBytesMax / 2);
+    count++
+  ) {
+    const { file, layout, block, columns } = places[count]
+    if (!isCold(file) || layout.content !== null) continue
+    const names = [SERIES_COLUMN, TIME_COLUMN, ...columns.flatMap((each) => each?.column ?? [])]
+    const ranges = chunksOf(
+      layout,
+      names.filter((name) => !reader.isDecoded(places[count], name)),
+      block,
+    )
+    if (ranges.length > 0) pushAll(wanted.getOrInsert(file, []), ranges)
+    byteCount += bytesIn(requestsFor(file, ranges))
+  }
+  await untilEnded(
+    eachAtOnce([...wanted], GETS_AT_A_TIME, ([file, ranges]) => cold.fetch(file, ranges, signal)),
+    signal,
+  )
+  return count
+}
+
+async function fetchLayouts(
   reader: FileReader,
   files: readonly FileEntry[],
   signal: EndSignal,

@@ -193,15 +193,6 @@ export class DiskFiles implements FileBytes {
     }
   }
 
-  async withRanges<T>(
-    file: FileEntry,
-    ranges: () => readonly ByteRange[],
-    work: (path: string) => Promise<T>,
-  ): Promise<T> {
-    const recheck = await this.verifyAround([file], null, ranges)
-    return await work(this.pathOf(file)).finally(recheck)
-  }
-
   async *stream(file: FileEntry): AsyncGenerator<Uint8Array> {
     try {
       yield* createReadStream(this.pathOf(file), { highWaterMark: READ_BYTES })

@@ -19,8 +19,6 @@ export interface FileBytes {
   withReader<T>(file: FileEntry, work: (read: ReadRange) => Promise<T>): Promise<T>
   /** Returns null when the read would have to wait. The bytes are valid until the next read of any file. */
   readAtOnce(file: FileEntry, offset: number, byteCount: number): Uint8Array | null
-  /** Calls `work` with a path at which DuckDB finds the footer and these ranges. */
-  withRanges<T>(file: FileEntry, ranges: () => readonly ByteRange[], work: (path: string) => Promise<T>): Promise<T>
   /** All bytes as they are. The reader checks the hash. */
   stream(file: FileEntry): AsyncIterable<Uint8Array>
   /** Throws `corrupt` unless the file has the bytes that were written, and `unavailable` when that cannot be known now. */

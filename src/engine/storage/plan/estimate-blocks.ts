@@ -24,8 +24,6 @@ export interface BlockEstimate {
   readonly byteCount: number
   readonly firstFieldBytes: number
   readonly groupBytesMax: number
-  /** The strings of the largest block. */
-  readonly blockStringBytesMax: number
 }
 
 const LOOKUPS_PER_PAUSE = 2048
@@ -37,7 +35,6 @@ export async function estimateBlocks(
 ): Promise<BlockEstimate> {
   const all = { rowCount: 0, blockCount: 0, decodedRowCount: 0, visitCount: 0, byteCount: 0, firstFieldBytes: 0 }
   const groupBytes = new Array<number>(groups.length).fill(0)
-  let blockStringBytesMax = 0
   let lookupCount = 0
   const seriesCount = countSeries(groups)
   const findColumns = columnFinder(fields)
@@ -47,15 +44,11 @@ export async function estimateBlocks(
   for (const [age, source] of sources.entries()) {
     if (source.kind !== 'file') continue
     const layout = layouts.next().value!
-    const columns = findColumns(source.file) ?? columnsOf(source, fields)
+    const columns = findColumns(source.file)!
     const pageRows =
-      places === null
-        ? choosePages(source, layout, { columns, seriesCount, tableSeriesCount, pagedShareMax, range })
-        : null
+      places === null ? choosePages(source, layout, { seriesCount, tableSeriesCount, pagedShareMax, range }) : null
     const rowBytes = weighRow(layout, columns)
     const firstFieldBytes = columns.length > 1 ? weighRow(layout, [columns[0]]) : rowBytes
-    const strings = columns.filter((column) => column?.type === 'string')
-    blockStringBytesMax = Math.max(blockStringBytesMax, weighFields(layout, strings) * layout.rowCountOf(0))
     const ids = layout.column(SERIES_COLUMN).bounds
     const lastGroupOf: number[] = []
     const visit = (block: number, group: number, seriesBlockCount = 1): void => {
@@ -96,7 +89,6 @@ export async function estimateBlocks(
     if (group % LOOKUPS_PER_PAUSE === 0) await pause()
   }
   return {
-    blockStringBytesMax,
     groupBytesMax: groupBytes.reduce((max, each) => Math.max(max, each), 0),
     ...all,
   }

@@ -65,7 +65,8 @@ async function findTimes(
     const own = both(range, rangeOf(spanOf(source)))
     for (const stored of storedFieldsOf(source)) {
       if (stored.name !== name) continue
-      const hasStatistics = source.kind === 'file' && !isCold(source.file) && 'column' in stored && stored.type === type
+      const isSigned = stored.type === type && (type === 'float' || type === 'integer')
+      const hasStatistics = source.kind === 'file' && !isCold(source.file) && 'column' in stored && isSigned
       const times = hasStatistics ? timesInFile(await reader.layout(source.file), stored, own, comparison) : own
       found = either(found, times)
     }

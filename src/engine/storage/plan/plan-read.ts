@@ -5,16 +5,17 @@
  * Footers cost a read of each file. So the first plan is made without them. Only if that plan `needsFooters` is it made again with them.
  */
 
+import { isNumeric } from '../../domain/field-type.js'
 import { floorToInterval, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
-import { type Buckets, FOLDED_FUNCTIONS } from '../../query/operators/bucket-fold.js'
-import { type FixedWindow, isCalendar } from '../../query/operators/window.js'
-import type { AggregateCall, AggregateRequest, Peak, PushableFunction, ScanRequest } from '../../query/scan.js'
+import { type Buckets, isFolded } from '../../query/operators/bucket-fold.js'
+import { reducedType } from '../../query/operators/reduce.js'
+import type { FixedWindow } from '../../query/operators/window.js'
+import type { AggregateCall, AggregateRequest, Peak, ScanRequest } from '../../query/scan.js'
 import { GATHERED_BYTES_MAX, GATHERED_FUNCTIONS } from '../blocks/gathered-values.js'
-import { CELL_BYTES } from '../blocks/sparse/call-totals.js'
+import { CELL_BYTES, SPARSE_FUNCTIONS } from '../blocks/sparse/call-totals.js'
 import { wantsOnlyEnds } from '../search-spans.js'
-import { isPushable } from '../sql/aggregate-by-sql.js'
 import type { BlockEstimate } from './estimate-blocks.js'
-import { type Comparisons, readComparisons } from './read-comparisons.js'
+import { readComparisons } from './read-comparisons.js'
 import type { GroupSurvey, MemoryFacts, SourceFacts } from './read-facts.js'
 import type { ReadLimits } from './read-limits.js'
 
@@ -45,7 +46,7 @@ export interface BlocksPlan {
 export interface KernelPlan {
   readonly kind: 'kernel'
   readonly buckets: Buckets
-  readonly condition: Comparisons | null
+  readonly hasFilter: boolean
   /** The read takes this much of the memory that queries share at once, so that the plans of its neighbours see it. */
   readonly reservedBytes: number
   /** The blocks do not fit into the cache. So the read takes the pages of each series, and decodes each row once. */
@@ -61,18 +62,27 @@ export interface SparsePlan {
   readonly seriesShare: number
 }
 
+export interface FileOrderPlan {
+  readonly kind: 'file-order'
+  readonly filter: GroupSurvey['filter']
+  /** An estimate, before the filter. */
+  readonly rowCount: number
+  /** The memory for the rows or totals that the read has at a time. */
+  readonly partBytes: number
+}
+
 export type ScanPlan = { readonly reason: string } & (
   | BlocksPlan
   | { readonly kind: 'first-rows' }
   | { readonly kind: 'peaks'; readonly peak: Peak }
-  | { readonly kind: 'sql' }
+  | FileOrderPlan
 )
 
 export type AggregatePlan = { readonly reason: string } & (
   | SparsePlan
   | { readonly kind: 'ends' }
   | KernelPlan
-  | { readonly kind: 'sql-aggregate' }
+  | (FileOrderPlan & { readonly buckets: Buckets })
 )
 
 export type ReadPlan = ScanPlan | AggregatePlan
@@ -118,32 +128,34 @@ export function needsPlaces(plan: ReadPlan, facts: ReadFacts, limits: ReadLimits
 export function mayFitInSpans(
   { rowLimitPerGroup, peak }: ScanRequest,
   { reason }: ReadPlan,
-  { sources }: ReadFacts,
+  { groups, sources }: ReadFacts,
 ): boolean {
-  return reason === LARGE_GROUP && rowLimitPerGroup === 0 && peak === undefined && !sources.hasColdFiles
+  const isWhole = rowLimitPerGroup === 0 && peak === undefined && groups.filter === null
+  return reason === LARGE_GROUP && isWhole && !sources.hasColdFiles
 }
 
 export function planScan(request: ScanRequest, facts: ReadFacts, limits: ReadLimits): ScanPlan {
   const { peak, rowLimitPerGroup, fields } = request
-  if (facts.isFetchTooLarge) return { kind: 'sql', reason: LARGE_FETCH }
-  if (facts.sources.hasMixedTypes) return { kind: 'sql', reason: MIXED_TYPES }
+  if (facts.isFetchTooLarge) return inFileOrder(LARGE_FETCH, facts, limits)
+  if (facts.sources.hasMixedTypes) return inFileOrder(MIXED_TYPES, facts, limits)
   const isAllCheap = hasShortSeries(facts, limits) && (facts.blocks?.byteCount ?? 0) <= facts.memory.heldBytes
   if (rowLimitPerGroup > 0 && !isAllCheap && canReadEnds(rowLimitPerGroup, fields.length, facts, limits)) {
     return { kind: 'first-rows', reason: 'only the oldest or newest rows of each series are needed' }
   }
   if (hasManyLookups(limits.fewLookups, facts, limits) && !canLocate(facts, limits))
-    return { kind: 'sql', reason: MANY_LOOKUPS }
+    return inFileOrder(MANY_LOOKUPS, facts, limits)
   if (peak !== undefined && canReadPeaks(request, facts, limits)) {
     return { kind: 'peaks', peak, reason: `only the row with the ${peak} of each group is needed` }
   }
   return planAllRows(request, facts, limits)
 }
 
+/** The request must want only ends, or be worth aggregating. A part of its range then has a plan too, whatever has changed since. */
 export function planAggregate(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): AggregatePlan {
-  if (facts.isFetchTooLarge) return { kind: 'sql-aggregate', reason: LARGE_FETCH }
-  if (facts.sources.hasMixedTypes) return { kind: 'sql-aggregate', reason: MIXED_TYPES }
-  const fitsEnds = wantsOnlyEnds(request) && canReadEnds(1, 1, facts, limits)
   const buckets = bucketsOf(request, facts)
+  if (facts.isFetchTooLarge) return { ...inFileOrder(LARGE_FETCH, facts, limits), buckets }
+  if (facts.sources.hasMixedTypes) return { ...inFileOrder(MIXED_TYPES, facts, limits), buckets }
+  const fitsEnds = wantsOnlyEnds(request) && canReadEnds(1, 1, facts, limits)
   // `ends` fetches only the cold files that it reaches.
   if (!(fitsEnds && facts.sources.hasColdFiles) && fitsSparse(request, buckets, facts, limits)) {
     const spanBytes = Math.min(limits.sparseSpanBytesMax, facts.memory.freeBytes / 2)
@@ -151,39 +163,46 @@ export function planAggregate(request: AggregateRequest, facts: ReadFacts, limit
     return { kind: 'sparse', buckets, spanBytes, seriesShare: facts.sources.share, reason }
   }
   if (fitsEnds) return { kind: 'ends', reason: 'only the first or last value of each series counts' }
-  const objection = objectToCalls(request, facts, limits) ?? objectToKernel(request, buckets, facts, limits)
-  if (objection !== null) return { kind: 'sql-aggregate', reason: objection }
+  const objection = facts.isBesideCached ? null : objectToKernel(request, facts, limits)
+  if (objection !== null) return { ...inFileOrder(objection, facts, limits), buckets }
   const isStreamed = (facts.blocks?.byteCount ?? 0) > facts.memory.cacheBytes
-  const condition = facts.groups.filter ? readComparisons(facts.groups.filter, request.fields) : null
-  const reservedBytes = facts.isBesideCached ? 0 : gatheredBytesOf(request, facts)
-  return { kind: 'kernel', buckets, condition, reservedBytes, isStreamed, reason: 'the functions are simple' }
+  const reservedBytes = facts.isBesideCached
+    ? 0
+    : Math.min(gatheredBytesOf(request, facts), Math.max(0, facts.memory.freeBytes))
+  const hasFilter = facts.groups.filter !== null
+  return { kind: 'kernel', buckets, hasFilter, reservedBytes, isStreamed, reason: 'the functions are simple' }
 }
 
 /** Returns the bytes of the request's results if they are worth an entry of the result cache, and fit into memory. Otherwise null. */
 export function planCaching(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): number | null {
   const { groups, sources, memory } = facts
-  if (request.window === null || sources.hasMixedTypes || objectToCalls(request, facts, limits) !== null) return null
+  const { window, calls, fields } = request
+  if (window === null || sources.hasMixedTypes || groups.filter === undefined) return null
+  if (groups.filter !== null && readComparisons(groups.filter, fields) === null) return null
+  if (!calls.every((call) => ['float', 'integer'].includes(reducedType(call.function, fields[call.field].type))))
+    return null
   const work = sources.rowCount + limits.copiedRowCost * sources.copiedRowCount
   if (work < Math.max(limits.cachedRowsMin, limits.cachedSeriesRowsMin * groups.seriesCount)) return null
-  const { baseNs, count } = bucketsOf(request, facts)
-  const byteCount = 8 * (count * request.calls.length * request.groups.length + groups.seriesCount)
-  const fits = byteCount <= limits.cachedShareMax * Math.min(memory.cacheBytes, memory.freeBytes)
-  return fits && baseNs > TIMESTAMP_NS_MIN ? byteCount : null
+  const { count } = bucketsOf(request, facts)
+  const byteCount = 8 * (count * calls.length * request.groups.length + groups.seriesCount)
+  return byteCount <= limits.cachedShareMax * Math.min(memory.cacheBytes, memory.freeBytes) ? byteCount : null
 }
 
 /** Whether storage should compute the aggregates. If not, it returns rows, and the operators compute them one group at a time. */
 export function isWorthAggregating(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): boolean {
-  if (!isPushable(request, facts.groups)) return false
+  const { calls, groups, window } = request
   const { rowCount } = facts.sources
-  const rowBytes =
-    countFields(request, ['percentile']) * limits.sqlPercentileRowBytes +
-    countFields(request, ['median']) * limits.sqlMedianRowBytes
-  // The footers or other queries can still send the read from the kernel to DuckDB.
-  if (rowCount * rowBytes > facts.memory.sqlBytes) return false
-  if (planAggregate(request, facts, limits).kind !== 'sql-aggregate') return true
-  // DuckDB plans a long list of buckets slowly.
-  if (request.bucketStarts !== undefined && !isCalendar(request.window)) return false
-  return rowCount >= limits.fewRows
+  if (!calls.every((call) => isComputed(request, call))) return false
+  const { kind } = planAggregate(request, facts, limits)
+  if (kind === 'sparse' || kind === 'ends') return true
+  const { baseNs, count } = bucketsOf(request, facts)
+  if (window !== null && baseNs <= TIMESTAMP_NS_MIN) return false
+  if (count * calls.length > limits.kernelGroupTotalsMax) return false
+  if (count * calls.length * groups.length > Math.max(limits.kernelTotalsMax, rowCount * calls.length)) return false
+  if (gatheredBytesOf(request, facts) > Math.max(0, facts.memory.freeBytes)) return false
+  // With few rows, the operators are fast enough, and give InfluxDB's last digits.
+  const hasOtherDigits = (call: AggregateCall) => call.function === 'stddev' || addsBackwards(request, call)
+  return rowCount >= limits.fewRows || (kind === 'kernel' && !calls.some(hasOtherDigits))
 }
 
 /**
@@ -215,26 +234,31 @@ export function planSearch(
 function planAllRows({ fields }: ScanRequest, facts: ReadFacts, limits: ReadLimits): ScanPlan {
   const { groups, sources, memory, blocks } = facts
   if (isFew(Math.max(sources.rowCount, blocks?.rowCount ?? 0), fields.length, limits)) {
-    if (decodesTooOften(memory.heldBytes, facts, limits)) return { kind: 'sql', reason: MANY_DECODES }
+    if (decodesTooOften(memory.heldBytes, facts, limits)) return inFileOrder(MANY_DECODES, facts, limits)
     // A copy of each of many short slices would take longer than all the rest.
     const keptBytes = groups.filter === null && canLocate(facts, limits) ? (blocks?.byteCount ?? 0) : 0
     const reservedBytes = keptBytes <= Math.min(memory.heldBytes, memory.freeBytes) ? keptBytes : 0
     return { kind: 'blocks', reservedBytes, heldBytes: memory.heldBytes, reason: 'the rows are few' }
   }
-  // DuckDB takes some 100 kB for each column, however few the rows are.
-  const isMerelyWide = fields.length >= limits.sparseFieldsMin && sources.rowCount < limits.fewRows
-  if (groups.filter !== null && !isMerelyWide) return { kind: 'sql', reason: 'a condition on fields filters many rows' }
   const heldBytes = Math.min(memory.heldBytes, memory.freeBytes)
   const copiedBytes = (sources.copiedRowCount / groups.seriesCount) * (fields.length + 1) * 8
   const ownBytes = groups.groupSeriesMax * (copiedBytes + sources.sourceCount * limits.lookupBytes)
   // Without the footers, a row counts as one byte.
   const groupBytes = blocks?.groupBytesMax ?? (sources.rowCount / groups.seriesCount) * groups.groupSeriesMax
-  if (ownBytes + groupBytes > heldBytes) {
-    return { kind: 'sql', reason: LARGE_GROUP }
-  }
-  if (decodesTooOften(heldBytes, facts, limits)) return { kind: 'sql', reason: MANY_DECODES }
+  if (ownBytes + groupBytes > heldBytes) return inFileOrder(LARGE_GROUP, facts, limits)
+  if (decodesTooOften(heldBytes, facts, limits)) return inFileOrder(MANY_DECODES, facts, limits)
   const reservedBytes = Math.min(heldBytes, ownBytes + (blocks?.byteCount ?? 0))
   return { kind: 'blocks', reservedBytes, heldBytes, reason: 'each group fits into memory' }
+}
+
+/** A scan may hold two parts: one of its result, and one of repeated points. */
+function inFileOrder(
+  reason: string,
+  { groups, sources, memory }: ReadFacts,
+  limits: ReadLimits,
+): FileOrderPlan & { reason: string } {
+  const partBytes = Math.min(limits.partBytesMax, Math.max(limits.partBytesMin, memory.freeBytes / 2))
+  return { kind: 'file-order', filter: groups.filter, rowCount: sources.rowCount, partBytes, reason }
 }
 
 function isFew(rowCount: number, fieldCount: number, limits: ReadLimits): boolean {
@@ -262,11 +286,10 @@ function hasShortSeries(facts: ReadFacts, limits: ReadLimits): boolean {
   return sources.rowCount < rowCountMax && canLocate(facts, limits)
 }
 
-/** If DuckDB has too little memory for a block of strings, a slow result is better than its refusal. */
-function decodesTooOften(heldBytes: number, { blocks, memory }: ReadFacts, limits: ReadLimits): boolean {
-  if (blocks === null || blocks.byteCount <= heldBytes) return false
-  const fitsSql = blocks.blockStringBytesMax * limits.sqlStringCopies * memory.sqlThreadCount <= memory.sqlBytes
-  return fitsSql && blocks.visitCount > limits.decodesPerBlockMax * blocks.blockCount
+function decodesTooOften(heldBytes: number, { blocks }: ReadFacts, limits: ReadLimits): boolean {
+  return (
+    blocks !== null && blocks.byteCount > heldBytes && blocks.visitCount > limits.decodesPerBlockMax * blocks.blockCount
+  )
 }
 
 /** The ends of all series are kept in memory. A filter or a stamp could put any row first. */
@@ -295,8 +318,7 @@ function fitsSparse(request: AggregateRequest, buckets: Buckets, facts: ReadFact
   if (facts.sources.hasMixedMemtables || (window !== null && buckets.baseNs <= TIMESTAMP_NS_MIN)) return false
   const totalsBytes = CELL_BYTES * buckets.count * request.groups.length * calls.length
   if (totalsBytes + groups.seriesCount * limits.lookupBytes > memory.freeBytes) return false
-  const isFolded = ({ function: name }: AggregateCall) => FOLDED_FUNCTIONS.includes(name) && name !== 'spread'
-  return calls.every((call) => isFolded(call) && !addsBackwards(request, call))
+  return calls.every((call) => SPARSE_FUNCTIONS.includes(call.function) && !addsBackwards(request, call))
 }
 
 /** InfluxDB adds floats in the order of the result, and the last digits show that. */
@@ -304,39 +326,17 @@ function addsBackwards({ fields, isDescending }: AggregateRequest, { field, func
   return isDescending && fields[field].type === 'float' && (name === 'sum' || name === 'mean')
 }
 
-function objectToCalls(request: AggregateRequest, { groups }: ReadFacts, limits: ReadLimits): Objection {
-  const { calls, fields, needsTimes } = request
-  if (groups.filter === undefined || (groups.filter !== null && readComparisons(groups.filter, fields) === null))
-    return 'the condition on fields does more than compare numbers'
-  if (needsTimes) return 'the result has the time of the selected point'
-  if (calls.length > limits.kernelCallsMax) return 'there are many calls'
-  for (const call of calls) {
-    const { field, function: name } = call
-    const { type } = fields[field]
-    if (!FOLDED_FUNCTIONS.includes(name) && !GATHERED_FUNCTIONS.includes(name)) return `only DuckDB computes ${name}`
-    if (name !== 'count' && type !== 'integer' && type !== 'float') return `only DuckDB aggregates ${type} values`
-    if (addsBackwards(request, call)) return 'floats are added backwards'
-  }
-  return null
+/** Whether `GroupFolder` computes the call. Among equal values, the order of the rows decides the time of a percentile, and a mode. */
+function isComputed({ fields, needsTimes }: AggregateRequest, { function: name, field }: AggregateCall): boolean {
+  const { type } = fields[field]
+  if (name === 'first' || name === 'last' || isFolded({ function: name, type })) return true
+  return GATHERED_FUNCTIONS.includes(name) && isNumeric(type) && !needsTimes
 }
 
-function objectToKernel(request: AggregateRequest, buckets: Buckets, facts: ReadFacts, limits: ReadLimits): Objection {
-  const { groups, sources, memory, blocks } = facts
-  const totalCount = buckets.count * request.calls.length
-  if (totalCount > limits.kernelGroupTotalsMax || totalCount * request.groups.length > limits.kernelTotalsMax) {
-    return 'there are many buckets'
-  }
-  if (request.window !== null && buckets.baseNs <= TIMESTAMP_NS_MIN) return 'the first bucket begins before all times'
-  if (blocks !== null && blocks.blockStringBytesMax > limits.kernelStringBytesMax) return 'the strings are long'
-  if (facts.isBesideCached) return null
-  if (gatheredBytesOf(request, facts) > Math.max(0, memory.freeBytes))
-    return 'the values of a group may not fit into memory'
-  // The operators merge the series by time, and so give InfluxDB's last digits.
-  if (sources.rowCount < limits.fewRows && countFields(request, ['stddev']) > 0)
-    return 'a standard deviation has few rows'
-  if (hasManyLookups(limits.fewLookups, facts, limits) && !canLocate(facts, limits))
-    return 'there are many series or files'
-  // The result cache has no totals. DuckDB keeps its copy of a memtable, but needs much memory for repeated points.
+function objectToKernel(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): Objection {
+  const { groups, sources, memory } = facts
+  if (hasManyLookups(limits.fewLookups, facts, limits) && !canLocate(facts, limits)) return MANY_LOOKUPS
+  // The result cache has no totals, and reading a memtable in order is faster than following its links.
   if (request.window === null && !sources.hasRepeats && sources.copiedRowCount >= limits.fewRows)
     return 'many rows are in memory'
   if (sources.copiedRowCount >= limits.kernelCopiedRowsMax * groups.seriesCount)
@@ -345,14 +345,10 @@ function objectToKernel(request: AggregateRequest, buckets: Buckets, facts: Read
 }
 
 /** One series may have nearly all rows of its measurement. */
-function gatheredBytesOf(request: AggregateRequest, { sources }: ReadFacts): number {
+function gatheredBytesOf({ calls }: AggregateRequest, { sources }: ReadFacts): number {
   const rowCount = sources.share === 0 ? 0 : Math.ceil(sources.rowCount / sources.share)
-  return countFields(request, GATHERED_FUNCTIONS) * GATHERED_BYTES_MAX * rowCount
-}
-
-/** Counts the fields that any of these functions reads. */
-function countFields({ calls }: AggregateRequest, names: readonly PushableFunction[]): number {
-  return new Set(calls.filter((call) => names.includes(call.function)).map(({ field }) => field)).size
+  const fields = new Set(calls.filter((call) => GATHERED_FUNCTIONS.includes(call.function)).map(({ field }) => field))
+  return fields.size * GATHERED_BYTES_MAX * rowCount
 }
 
 function bucketsOf(

@@ -1,5 +1,6 @@
-/** Recognizes the conditions that only compare numeric fields with numbers. Statistics can rule those out, and the kernel evaluates them. */
+/** Finds the comparisons of a field with a number or a boolean in a condition. Statistics can rule those out, and the kernel evaluates them. */
 
+import { isNumeric } from '../../domain/field-type.js'
 import type { Expr } from '../../influxql/ast.js'
 import { operandsOf } from '../../influxql/logic-chain.js'
 import { referredField, type ScanField } from '../../query/scan.js'
@@ -8,13 +9,17 @@ const OPERATORS = ['=', '!=', '<', '<=', '>', '>='] as const
 
 export interface Comparison {
   readonly op: (typeof OPERATORS)[number]
-  /** Index into the request's fields. The field is a float or an integer. */
+  /** Index into the request's fields. The field is no string. False is 0, and true is 1. */
   readonly field: number
   readonly literal: number
 }
 
 /** A comparison with a missing value is false, and never unknown. So AND and OR are those of Boolean logic. */
-export type Comparisons = Comparison | { readonly op: 'AND' | 'OR'; readonly operands: readonly Comparisons[] }
+export type Comparisons =
+  | Comparison
+  | { readonly op: 'AND' | 'OR'; readonly operands: readonly Comparisons[] }
+  /** Any other comparison, or a match. */
+  | { readonly expr: Expr }
 
 /** Each comparison goes through all blocks or rows without a pause. */
 export const COMPARISONS_MAX = 16
@@ -23,23 +28,27 @@ export function readComparison(expr: Expr, fields: readonly ScanField[]): Compar
   if (expr.kind !== 'binary') return null
   const { lhs, rhs } = expr
   const op = OPERATORS.find((each) => each === expr.op)
-  if (op === undefined || lhs.kind !== 'varref' || (rhs.kind !== 'number' && rhs.kind !== 'integer')) return null
+  if (op === undefined || lhs.kind !== 'varref') return null
+  if (rhs.kind !== 'number' && rhs.kind !== 'integer' && rhs.kind !== 'boolean') return null
   const field = referredField(fields, lhs)
   const type = fields[field]?.type
-  if (type !== 'float' && type !== 'integer') return null
+  if (rhs.kind === 'boolean' ? type !== 'boolean' || (op !== '=' && op !== '!=') : !isNumeric(type)) return null
   const literal = Number(rhs.value)
   const isCast = lhs.type !== null && lhs.type !== 'field' && lhs.type !== type
   // Below 2^53, rounding cannot move an integer past the literal.
   return !isCast && Math.abs(literal) < Number.MAX_SAFE_INTEGER ? { op, field, literal } : null
 }
 
-/** Returns null if the condition has anything else, or too many comparisons. */
+/** Returns null if the condition has anything but comparisons and matches, or too many of them. */
 export function readComparisons(filter: Expr, fields: readonly ScanField[]): Comparisons | null {
   let count = 0
   const read = (expr: Expr): Comparisons | null => {
     if (expr.kind === 'paren') return read(expr.expr)
-    if (expr.kind !== 'binary' || (expr.op !== 'AND' && expr.op !== 'OR'))
-      return ++count > COMPARISONS_MAX ? null : readComparison(expr, fields)
+    if (expr.kind !== 'binary') return null
+    if (expr.op !== 'AND' && expr.op !== 'OR') {
+      if (++count > COMPARISONS_MAX || ![...OPERATORS, '=~', '!~'].includes(expr.op)) return null
+      return readComparison(expr, fields) ?? { expr }
+    }
     const operands: Comparisons[] = []
     for (const each of operandsOf(expr, expr.op)) {
       const operand = read(each)
@@ -49,10 +58,4 @@ export function readComparisons(filter: Expr, fields: readonly ScanField[]): Com
     return { op: expr.op, operands }
   }
   return read(filter)
-}
-
-export function comparesField(condition: Comparisons, field: number): boolean {
-  return 'operands' in condition
-    ? condition.operands.some((each) => comparesField(each, field))
-    : condition.field === field
 }

@@ -42,8 +42,6 @@ export interface MemoryFacts {
   readonly heldBytes: number
   /** The bytes that a large scan may reserve of the memory that queries share. */
   readonly freeBytes: number
-  readonly sqlBytes: number
-  readonly sqlThreadCount: number
 }
 
 const GROUPS_PER_PAUSE = 8192

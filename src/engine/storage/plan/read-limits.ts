@@ -1,7 +1,7 @@
 /** Every threshold of the read plan. docs/internals/reading.md explains the plan. Tests change these values to force a way. */
 
 export const READ_LIMITS = {
-  /** Our loops read this many rows while DuckDB plans a statement and opens its files. */
+  /** Any access path reads this many rows in a few milliseconds. */
   fewRows: 100_000,
   /** With more fields than this, fewer rows count as few. */
   ordinaryFields: 10,
@@ -9,7 +9,7 @@ export const READ_LIMITS = {
   fewLookups: 8192,
   /** The same for the ends of series. Most of them are in the first source, so most lookups never happen. */
   fewEndLookups: 65_536,
-  /** More lookups must each find this many rows. Otherwise DuckDB is faster. */
+  /** More lookups must each find this many rows. Otherwise file order is faster. */
   rowsPerLookupMin: 16,
   /** From so many series on, a read may locate them all at once instead of looking each one up. */
   locatedSeriesMin: 128,
@@ -17,13 +17,13 @@ export const READ_LIMITS = {
   locatedShareMin: 1 / 32,
   /** It decodes the times of all blocks: at most this many rows for each lookup that it saves. */
   locatedRowsPerLookupMax: 256,
-  /** It finds at most this many places, and keeps them in memory. DuckDB is faster for more. */
+  /** It finds at most this many places, and keeps them in memory. File order is faster for more. */
   locatedPlacesMax: 200_000,
   /** When a series has no more rows in the range, reading all of them is faster than searching for its ends. */
   shortSeriesRowsMax: 32,
   /** The memory that the result of a lookup takes until its group is merged. */
   lookupBytes: 256,
-  /** A read that cannot hold its blocks decodes them again for each series. Beyond this many times, DuckDB is faster. */
+  /** A read that cannot hold its blocks decodes them again for each series. Beyond this many times, file order is faster. */
   decodesPerBlockMax: 8,
   /** A read takes single pages if they have at most this share of the rows in their row groups. */
   pagedShareMax: 2 / 3,
@@ -34,7 +34,7 @@ export const READ_LIMITS = {
   searchedRowsPerWanted: 3,
   /** Each span reaches this many times as far as the one before. */
   searchGrowth: 16,
-  /** A condition may match nothing. DuckDB filters many times as fast as the block reader, so spans reach only this share of the rows until one matches. */
+  /** A condition may match nothing. Each span costs a lookup of each series, so spans reach only this share of the rows until one matches. */
   searchedShareMax: 1 / 64,
   /** A short span that the cache cannot serve may touch this share of the sources' rows. */
   searchedFileShareMax: 1 / 6,
@@ -45,13 +45,12 @@ export const READ_LIMITS = {
   sparseDensityMax: 1 / 4,
   /** The memory for the rows that `sparse` sorts at a time. */
   sparseSpanBytesMax: 64 * 2 ** 20,
-  kernelCallsMax: 64,
-  /** Buckets times calls, of one group and of all groups. An empty bucket costs as much as a full one. */
-  kernelGroupTotalsMax: 65_536,
+  /** Buckets times calls, of one group, and of all groups unless the values are more. An empty bucket costs as much as a full one. */
+  kernelGroupTotalsMax: 2 ** 18,
   kernelTotalsMax: 4_000_000,
   /** Buckets in local time are listed first. The operators take more of them. */
   listedBucketsMax: 8192,
-  /** Rows in memory, and those that may repeat a point, are copied, one series at a time. DuckDB can spill more than this many. */
+  /** Rows in memory, and those that may repeat a point, are copied, one series at a time. File order streams more than this many. */
   kernelCopiedRowsMax: 1_000_000,
   /** Copying a row takes as long as folding so many. */
   copiedRowCost: 16,
@@ -60,16 +59,9 @@ export const READ_LIMITS = {
   cachedSeriesRowsMin: 512,
   /** The finished buckets of one request may take this share of what a read may put into the cache, and of the free query memory. */
   cachedShareMax: 1 / 2,
-  /** To count strings, the kernel needs their blocks. Larger ones would displace too much of the cache. */
-  kernelStringBytesMax: 4 * 2 ** 20,
-  /** For a percentile, DuckDB lists the values of all groups and cannot spill them. A million rows need 64 to 128 MiB. */
-  sqlPercentileRowBytes: 128,
-  /** For a median, it keeps them twice, and does not count that memory. A million rows take about 64 MiB. */
-  sqlMedianRowBytes: 64,
-  /** A thread of DuckDB needs this many times the size of a block of strings. With 2.6, it refused some queries. */
-  sqlStringCopies: 4,
-  /** The smallest part of a large SQL scan. */
-  sqlPartBytesMin: 2 * 2 ** 20,
+  /** The memory for the rows or totals that a read in file order has at a time. Each further part costs another walk. */
+  partBytesMin: 4 * 2 ** 20,
+  partBytesMax: 128 * 2 ** 20,
 }
 
 export type ReadLimits = Readonly<typeof READ_LIMITS>

@@ -15,7 +15,6 @@ import type { AggregateRequest, GroupAggregates } from '../../query/scan.js'
 import type { ColumnCache } from '../blocks/column-cache.js'
 import type { CacheEntry } from '../blocks/newest-entries.js'
 import type { OpenRead, Results } from '../open-read.js'
-import { readComparisons } from '../plan/read-comparisons.js'
 import { clipToSources } from '../source-set.js'
 import { compareSources, type SeenSource, seeSource } from './compare-sources.js'
 import { type GroupIds, listGroupIds, matchGroups } from './group-ids.js'
@@ -116,8 +115,11 @@ function keyOf(request: AggregateRequest, range: TimeRange, { halves, minHash }:
   const buckets = `${printLength(window)} ${window.offsetNs} ${window.zoneOffset && identityOf(window.zoneOffset)}`
   const sizes = [groups.length, halves.length, Number(lengthOf(range))].map((size) => Math.round(Math.log2(size)))
   const { filter } = groups[0].parts[0]
-  const condition = filter && readComparisons(filter, fields)
-  const what = JSON.stringify([tableKey(table), fields, calls, condition, isDescending, isForecast])
+  // JSON has no bigint, and one text for all numbers that are not finite.
+  const exact = (_: string, value: unknown) =>
+    typeof value === 'bigint' || typeof value === 'number' ? `${value}` : value
+  const what =
+    JSON.stringify([tableKey(table), fields, calls, isDescending, isForecast]) + JSON.stringify(filter, exact)
   return `${OWNER.id}/${what} ${buckets} ${minHash} ${sizes}`
 }
 

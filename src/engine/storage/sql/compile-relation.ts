@@ -57,8 +57,6 @@ export interface RelationTags {
   readonly dictionary: string
 }
 
-const NO_TAGS: RelationTags = { keys: [], dictionary: '' }
-
 /**
  * `seriesPredicate` is SQL about `_series`, or ''. `set` must have sources.
  * `mayStream`: the rows may reach the result without a sort. Then the reduction must not be a branch of the UNION, see buffer-unions.ts.
@@ -69,7 +67,7 @@ export function compileRelation(
   fields: readonly RelationField[],
   range: TimeRange,
   seriesPredicate: string,
-  { tags = NO_TAGS, mayStream = false, tableOf = ({ staged }: MemtableSource): string => staged.name } = {},
+  { tags, mayStream, tableOf }: { tags: RelationTags; mayStream: boolean; tableOf: (source: MemtableSource) => string },
 ): string {
   const select = ({ members, columns, join }: Branch, conditions: readonly string[], extra = ''): string => {
     const sources = members.map(({ source }) => source)
@@ -101,7 +99,7 @@ export function compileRelation(
   }
   const spans = placed.map(({ index }) => repeatingSpans(set.sources, index))
   const repeating = placed.filter(({ index }) => spans[index].length > 0)
-  const suspects = makeBranches(repeating, [], NO_TAGS).map((branch) =>
+  const suspects = makeBranches(repeating, [], { keys: [], dictionary: '' }).map((branch) =>
     select(branch, [isDirty, insideOwnSpans(branch.members.map(({ index }) => spans[index]))]),
   )
   const join = (rows: string, kind: string): string => `FROM (${rows}) ${kind} JOIN suspects USING (_series, "time")`

@@ -12,7 +12,7 @@ import type { StorageParts } from '../storage-parts.js'
 import type { RelationField } from './compile-field.js'
 import { compileRelation } from './compile-relation.js'
 import { copyMemtable, type MemtableCopy } from './copy-memtable.js'
-import { IN_LIST_MAX } from './series-selection.js'
+import { IN_LIST_MAX } from './used-chunks.js'
 import { writeSeriesDictionary } from './write-series-dictionary.js'
 
 export interface RelationRequest {

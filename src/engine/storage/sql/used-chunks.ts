@@ -11,6 +11,9 @@ import { blocksOf } from '../blocks/file-reader.js'
 import { chunksOf } from '../cold/cold-index.js'
 import { neededColumns } from '../cold/fetch-ahead.js'
 
+/** The most series in an IN list. DuckDB can skip row groups with such a list, by their statistics. */
+export const IN_LIST_MAX = 64
+
 export interface UsedColumns {
   readonly fields: readonly { readonly name: string }[]
   readonly tagKeys?: readonly string[]

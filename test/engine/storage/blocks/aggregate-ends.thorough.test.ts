@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { BY_SQL, openTestEngine } from '../../open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine } from '../../open-test-engine.js'
 import { askAllRows } from '../ask-all-rows.js'
 
 /** By UTF-8 bytes the emoji is the greater one, and in JavaScript's order the smaller one. */
@@ -7,8 +7,8 @@ const [SMALLER, GREATER] = ['\uff01', '😀']
 
 test.each([
   ['the ends of series', {}, ''],
-  ['SQL', BY_SQL, ''],
-  ['the operators', {}, " WHERE s != ''"],
+  ['file order', IN_FILE_ORDER, ''],
+  ['the kernel', {}, " WHERE s != ''"],
 ])('the first and last text of several series is the same from %s', async (_, readLimits, where) => {
   const db = await openTestEngine({ readLimits })
   onTestFinished(() => db.remove())
@@ -20,34 +20,37 @@ test.each([
   await db.engine.flush()
   const text = `SELECT first(s), last(s) FROM m${where}`
   expect(await db.ask(text)).toEqual([`m | time=0 first=${GREATER}0 last=${GREATER}49`])
-  const analysed = (await db.ask(`EXPLAIN ANALYZE ${text}`)).join('\n')
-  expect(analysed).toMatch(where === '' ? /rows_read: 1\b/ : /rows_read: 100\b/)
+  expect(await askAllRows(db, text)).toEqual(await db.ask(text))
+  expect((await db.ask(`EXPLAIN ANALYZE ${text}`)).join('\n')).toMatch(/rows_read: 1\b/)
 })
 
-test.each([{}, BY_SQL])('a first or last with other columns reads only the ends (limits: %o)', async (readLimits) => {
-  const db = await openTestEngine({ readLimits })
-  onTestFinished(() => db.remove())
-  // Equal times and values in several series, and ends without the selected field.
-  const lines = Array.from({ length: 50 }, (_, time) =>
-    [...'abcd'].map((core, i) => {
-      const selected = time > i % 2 && time < 47 + (i % 2) ? `v=${(time + i) % 2}i,` : ''
-      return `m,host=${i % 2},core=${core} ${selected}note="${core}${time}" ${time}`
-    }),
-  )
-  await db.write(lines.slice(0, 25).flat().join('\n'))
-  await db.engine.flush()
-  await db.write(lines.slice(25).flat().join('\n'))
-  expect(await db.ask("SELECT last(v), note FROM m WHERE core = 'a'")).toEqual(['m | time=46 last=0 note=a46'])
-  for (const call of ['first', 'last']) {
-    for (const rest of ['', 'GROUP BY host', 'GROUP BY *', 'WHERE v = 1 GROUP BY host']) {
-      for (const order of ['ASC', 'DESC']) {
-        const text = `SELECT ${call}(v), note, core FROM m ${rest} ORDER BY time ${order}`
-        expect(await db.ask(text), text).toEqual(await askAllRows(db, text))
-        expect((await db.ask(`EXPLAIN ANALYZE ${text}`)).join('\n'), text).toMatch(/rows_read: 4\b/)
+test.each([{}, IN_FILE_ORDER])(
+  'a first or last with other columns reads only the ends (limits: %o)',
+  async (readLimits) => {
+    const db = await openTestEngine({ readLimits })
+    onTestFinished(() => db.remove())
+    // Equal times and values in several series, and ends without the selected field.
+    const lines = Array.from({ length: 50 }, (_, time) =>
+      [...'abcd'].map((core, i) => {
+        const selected = time > i % 2 && time < 47 + (i % 2) ? `v=${(time + i) % 2}i,` : ''
+        return `m,host=${i % 2},core=${core} ${selected}note="${core}${time}" ${time}`
+      }),
+    )
+    await db.write(lines.slice(0, 25).flat().join('\n'))
+    await db.engine.flush()
+    await db.write(lines.slice(25).flat().join('\n'))
+    expect(await db.ask("SELECT last(v), note FROM m WHERE core = 'a'")).toEqual(['m | time=46 last=0 note=a46'])
+    for (const call of ['first', 'last']) {
+      for (const rest of ['', 'GROUP BY host', 'GROUP BY *', 'WHERE v = 1 GROUP BY host']) {
+        for (const order of ['ASC', 'DESC']) {
+          const text = `SELECT ${call}(v), note, core FROM m ${rest} ORDER BY time ${order}`
+          expect(await db.ask(text), text).toEqual(await askAllRows(db, text))
+          expect((await db.ask(`EXPLAIN ANALYZE ${text}`)).join('\n'), text).toMatch(/rows_read: 4\b/)
+        }
       }
     }
-  }
-})
+  },
+)
 
 test('the last values of several fields come from one row, from far back, or from an overwritten point', async () => {
   const db = await openTestEngine({ hasHousekeeping: false })

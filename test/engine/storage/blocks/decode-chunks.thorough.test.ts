@@ -4,6 +4,7 @@ import path from 'node:path'
 import { DuckDBInstance } from '@duckdb/node-api'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { isValid } from '../../../../src/engine/domain/columns/column.js'
+import { finish } from '../../../../src/engine/domain/work/steps.js'
 import {
   decodeChunk,
   type NumberColumn,
@@ -68,12 +69,13 @@ const TEXTS: Record<string, string> = {
   rareMessage: "CASE WHEN hash(i) % 3 = 0 THEN repeat('😀', i % 50) || i END",
   lateMessage: "CASE WHEN i > 9000 THEN 'm' || i END",
   noText: 'NULL::VARCHAR',
+  long: "repeat('x', 1100) || i",
 }
 const ALL_COLUMNS = [...Object.entries(COLUMNS).map(([name, { sql }]) => [name, sql]), ...Object.entries(TEXTS)]
 
 /**
  * Earlier releases stored files that DuckDB 1.5 wrote. DuckDB 2 writes other pages, which no data directory has. This file has the columns
- * above and `repeat('x', 1100) || i AS long`, with PARQUET_VERSION V2, COMPRESSION zstd, ROW_GROUP_SIZE 6144, DICTIONARY_SIZE_LIMIT 64.
+ * above, with PARQUET_VERSION V2, COMPRESSION zstd, ROW_GROUP_SIZE 6144, DICTIONARY_SIZE_LIMIT 64.
  */
 const file = path.join(import.meta.dirname, '../../../fixtures/written-by-duckdb-1.5.parquet')
 const expected = new Map<string, unknown[]>()
@@ -101,9 +103,8 @@ afterAll(async () => {
   await handle.close()
 })
 
-test('a layout tells which columns are numbers or short texts, and where row groups begin', () => {
-  const decoded = [...layout.names].filter((name) => layout.column(name).isDecoded)
-  expect(decoded.sort()).toEqual(ALL_COLUMNS.map(([name]) => name).sort())
+test('a layout tells the columns, and where row groups begin', () => {
+  expect([...layout.names].sort()).toEqual(ALL_COLUMNS.map(([name]) => name).sort())
   expect([...layout.groupStarts]).toEqual([0, 6144, 12_288, 18_432, ROWS])
 })
 
@@ -164,7 +165,7 @@ test.each([0, 1, 2, 3])('the texts of row group %i are what DuckDB reads', async
   for (const name of Object.keys(TEXTS)) {
     const { offsets, byteCounts } = layout.column(name)
     const chunk = await readByPool(handle, offsets[group], byteCounts[group])
-    const { values, validity } = decodeTexts(chunk, (await openCodecs()).unpack[CODEC.zstd], to - from)
+    const { values, validity } = finish(decodeTexts(chunk, (await openCodecs()).unpack[CODEC.zstd], to - from))
     const found = values
       .slice()
       .map((text, row) => (isValid(validity, row) ? Buffer.from(text).toString('hex').toUpperCase() : null))

@@ -3,7 +3,7 @@ import { QuickReads } from '../../../../src/engine/storage/files/read-bytes.js'
 import { Random } from '../../../support/random.js'
 import { repetitions } from '../../../support/repetitions.js'
 import { seedsFrom } from '../../../support/seed.js'
-import { BY_PAGES, BY_SQL, openTestEngine } from '../../open-test-engine.js'
+import { BY_OPERATORS, BY_PAGES, openTestEngine } from '../../open-test-engine.js'
 
 const SEEDS = seedsFrom(1, repetitions({ short: 1, long: 6 }))
 const END = 30_000
@@ -44,7 +44,7 @@ test.each(SEEDS)(
   'many batches give the answers of DuckDB to queries at once, while the disk is slow at times (seed %i)',
   async (seed) => {
     const random = new Random(seed)
-    let db = await openTestEngine({ hasHousekeeping: false, durability: 'os_default', readLimits: BY_SQL })
+    let db = await openTestEngine({ hasHousekeeping: false, durability: 'os_default', readLimits: BY_OPERATORS })
     onTestFinished(() => db.remove())
     for (let file = 0; file < 3; file++) {
       await db.write(linesOf(random))

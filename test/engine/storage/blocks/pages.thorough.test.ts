@@ -7,7 +7,7 @@ import { FileLayout } from '../../../../src/engine/parquet/file-layout.js'
 import { Random } from '../../../support/random.js'
 import { repetitions } from '../../../support/repetitions.js'
 import { SEED, shiftSeed } from '../../../support/seed.js'
-import { BY_PAGES, BY_SQL, openTestEngine, type TestEngine } from '../../open-test-engine.js'
+import { BY_OPERATORS, BY_PAGES, openTestEngine, type TestEngine } from '../../open-test-engine.js'
 
 /** Has fields of each encoding, and sparse ones. Host `h` has `rowCounts[h]` rows, ten nanoseconds apart. */
 async function openFilled(rowCounts: readonly number[], jitter = 9): Promise<TestEngine> {
@@ -55,7 +55,7 @@ test.each([9, 1])(
         `SELECT * FROM m WHERE time <= ${start} GROUP BY host ORDER BY time DESC LIMIT ${1 + random.below(1200)}`,
       ]
     }).flat()
-    db = await db.reopen({ readLimits: BY_SQL })
+    db = await db.reopen({ readLimits: BY_OPERATORS })
     const expected: string[] = []
     for (const text of questions) expected.push(String(await db.ask(text)))
     for (const _state of ['flushed', 'merged']) {
@@ -163,7 +163,7 @@ test('a flipped bit gives the right answer or an error, and a query that does no
 })
 
 test('a percentile over a group that is too large for memory reads it span by span', async () => {
-  let db = await openTestEngine({ readLimits: BY_SQL, durability: 'os_default' })
+  let db = await openTestEngine({ readLimits: BY_OPERATORS, durability: 'os_default' })
   onTestFinished(() => db.remove())
   await db.write(Array.from({ length: 400_000 }, (_, i) => `m,host=${i % 8} v=${(i * 7919) % 1000} ${i}`).join('\n'))
   await db.engine.flush()

@@ -9,7 +9,7 @@ import {
   type ReadFacts,
 } from '../../../../src/engine/storage/plan/plan-read.js'
 import { READ_LIMITS } from '../../../../src/engine/storage/plan/read-limits.js'
-import { BY_SQL, openTestEngine, type TestEngine } from '../../open-test-engine.js'
+import { IN_FILE_ORDER, openTestEngine, type TestEngine } from '../../open-test-engine.js'
 
 const MIB = 2 ** 20
 const RANGE = { startNs: 0n, endNs: 1000n }
@@ -40,7 +40,7 @@ function caseOf({ request, groups, sources, memory, blocks }: Changes): [Aggrega
     isDescending: false,
     rowLimitPerGroup: 0,
   }
-  const bytes = { byteCount: 24 * MIB, firstFieldBytes: 24 * MIB, groupBytesMax: 24 * MIB, blockStringBytesMax: 0 }
+  const bytes = { byteCount: 24 * MIB, firstFieldBytes: 24 * MIB, groupBytesMax: 24 * MIB }
   const stored = { sourceCount: 2, rowCount: 2e6, copiedRowCount: 0, storedRange: RANGE }
   return [
     { ...scan, calls: callsOf('mean'), needsTimes: false, window: null, ...request },
@@ -51,8 +51,6 @@ function caseOf({ request, groups, sources, memory, blocks }: Changes): [Aggrega
         cacheBytes: 64 * MIB,
         heldBytes: 128 * MIB,
         freeBytes: 512 * MIB,
-        sqlBytes: 512 * MIB,
-        sqlThreadCount: 2,
         ...memory,
       },
       blocks:
@@ -82,35 +80,34 @@ const SHARED = { ...LARGE, visitCount: 5000 }
 test.each<[string, Changes, string]>([
   ['a group that fits', {}, 'blocks'],
   ['unknown footers', { blocks: null }, 'blocks'],
-  ['a group that cannot fit, whatever the footers say', { blocks: null, sources: { rowCount: 1e9 } }, 'sql'],
-  ['a group that does not fit', { blocks: { groupBytesMax: 129 * MIB } }, 'sql'],
-  ['a group whose rows in memory do not fit', { sources: { rowCount: 9e6, copiedRowCount: 9e6 } }, 'sql'],
-  ['memory that other scans have reserved', { memory: { freeBytes: 20 * MIB } }, 'sql'],
+  ['a group that cannot fit, whatever the footers say', { blocks: null, sources: { rowCount: 1e9 } }, 'file-order'],
+  ['a group that does not fit', { blocks: { groupBytesMax: 129 * MIB } }, 'file-order'],
+  ['a group whose rows in memory do not fit', { sources: { rowCount: 9e6, copiedRowCount: 9e6 } }, 'file-order'],
+  ['memory that other scans have reserved', { memory: { freeBytes: 20 * MIB } }, 'file-order'],
   ['few rows without free memory', { sources: { rowCount: 5000 }, memory: { freeBytes: 0 } }, 'blocks'],
   ['small groups of a large table', { blocks: LARGE }, 'blocks'],
-  ['small groups that share blocks', { blocks: SHARED }, 'sql'],
-  ['strings that DuckDB has no memory for', { blocks: { ...SHARED, blockStringBytesMax: 70 * MIB } }, 'blocks'],
-  ['a filter on many rows', { groups: { filter: FILTER } }, 'sql'],
+  ['small groups that share blocks', { blocks: SHARED }, 'file-order'],
+  ['a filter on many rows', { groups: { filter: FILTER } }, 'blocks'],
   ['a filter on few rows', { groups: { filter: FILTER }, sources: { rowCount: 5000 } }, 'blocks'],
   [
     'a filter on a series that has most rows',
-    { groups: { filter: FILTER }, sources: { rowCount: 5000 }, blocks: { rowCount: 1e6 } },
-    'sql',
+    { groups: { filter: FILTER }, sources: { rowCount: 5000 }, blocks: { rowCount: 1e8, groupBytesMax: 900 * MIB } },
+    'file-order',
   ],
-  ['a million short series', { groups: { seriesCount: 1e6 } }, 'sql'],
+  ['a million short series', { groups: { seriesCount: 1e6 } }, 'file-order'],
   ['short-lived series', SHORT_LIVED, 'blocks'],
   ['a limit on short-lived series', { ...SHORT_LIVED, request: { rowLimitPerGroup: 1 } }, 'blocks'],
   [
     'short-lived series in files too large to go through',
     { ...SHORT_LIVED, sources: { rowCount: 15_000, fileRowCount: 1e8 } },
-    'sql',
+    'file-order',
   ],
   [
     'a limit on short-lived series with long strings',
     { ...SHORT_LIVED, request: { rowLimitPerGroup: 1 }, blocks: SHARED },
     'first-rows',
   ],
-  ['a field with two types', { sources: { hasMixedTypes: true } }, 'sql'],
+  ['a field with two types', { sources: { hasMixedTypes: true } }, 'file-order'],
   ['a small limit', { request: { rowLimitPerGroup: 1 } }, 'first-rows'],
   ['a large limit', { request: { rowLimitPerGroup: 1000 } }, 'blocks'],
   ['a limit where stamps decide', { request: { rowLimitPerGroup: 1 }, sources: { isRanked: true } }, 'blocks'],
@@ -119,7 +116,7 @@ test.each<[string, Changes, string]>([
   [
     'a peak of a field that does not fit',
     { request: { peak: 'max' }, blocks: { ...SHARED, firstFieldBytes: 900 * MIB } },
-    'sql',
+    'file-order',
   ],
 ])('a scan with %s', (_, changes, kind) => {
   expect(planScan(...caseOf(changes), READ_LIMITS).kind).toBe(kind)
@@ -147,41 +144,32 @@ test.each<[string, Changes, string]>([
   [
     'a median whose values may not fit into memory',
     { request: { calls: callsOf('median') }, memory: { freeBytes: 64 * MIB } },
-    'sql-aggregate',
+    'operators',
   ],
   ['a standard deviation', { request: { calls: callsOf('stddev') } }, 'kernel'],
   ['one of few rows', { request: { calls: callsOf('stddev') }, sources: { rowCount: 5000 } }, 'operators'],
   ['a comparison of numbers', { groups: { filter: ABOVE_ZERO } }, 'kernel'],
-  ['another condition', { groups: { filter: FILTER } }, 'sql-aggregate'],
-  [
-    'a percentile that DuckDB has no memory for',
-    { request: { calls: callsOf('percentile') }, sources: { rowCount: 1e7 } },
-    'operators',
-  ],
-  [
-    'a median that DuckDB has no memory for',
-    { request: { calls: callsOf('median') }, sources: { rowCount: 1e8 } },
-    'operators',
-  ],
+  ['another condition', { groups: { filter: FILTER } }, 'kernel'],
+  ['conditions that differ between series', { groups: { filter: undefined } }, 'kernel'],
   ['a mode', { request: { calls: callsOf('mode') } }, 'operators'],
-  ['floats that are added backwards', { request: { isDescending: true } }, 'sql-aggregate'],
+  ['floats that are added backwards', { request: { isDescending: true } }, 'kernel'],
+  ['few of them', { request: { isDescending: true }, sources: { rowCount: 5000 } }, 'operators'],
+  ['a field with two types', { sources: { hasMixedTypes: true } }, 'file-order'],
+  ['the time of a maximum', { request: { calls: callsOf('max'), needsTimes: true } }, 'kernel'],
+  ['the time of a percentile', { request: { calls: callsOf('percentile'), needsTimes: true } }, 'operators'],
   ['one group beyond the cache', { blocks: { byteCount: 900 * MIB, groupBytesMax: 900 * MIB } }, 'kernel'],
-  ['short series that share blocks beyond the cache', { blocks: SHARED }, 'sql-aggregate'],
-  ['many rows in memory', { sources: { copiedRowCount: 2e6 } }, 'sql-aggregate'],
+  ['short series that share blocks beyond the cache', { blocks: SHARED }, 'file-order'],
+  ['many rows in memory', { sources: { copiedRowCount: 2e6 } }, 'file-order'],
   ['a late point among them', { sources: { copiedRowCount: 2e6, hasRepeats: true } }, 'kernel'],
   [
     'such rows in one series',
     { groups: { seriesCount: 1 }, sources: { copiedRowCount: 2e6, hasRepeats: true } },
-    'sql-aggregate',
+    'file-order',
   ],
   ['a spread', { request: { calls: callsOf('spread') } }, 'kernel'],
   ['short-lived series', SHORT_LIVED, 'kernel'],
   ['many long series', { groups: { seriesCount: 5000 }, sources: { fileRowCount: 4e6 } }, 'kernel'],
-  [
-    'many short series in large files',
-    { groups: { seriesCount: 1e5 }, sources: { fileRowCount: 1e8 } },
-    'sql-aggregate',
-  ],
+  ['many short series in large files', { groups: { seriesCount: 1e5 }, sources: { fileRowCount: 1e8 } }, 'file-order'],
 ])('an aggregate with %s', (_, changes, kind) => {
   const [request, facts] = caseOf(changes)
   const isPushed = isWorthAggregating(request, facts, READ_LIMITS)
@@ -204,7 +192,7 @@ describe('EXPLAIN ANALYZE names', () => {
   const engines: TestEngine[] = []
 
   beforeAll(async () => {
-    for (const readLimits of [{}, BY_SQL]) {
+    for (const readLimits of [{}, IN_FILE_ORDER]) {
       const db = await openTestEngine({ readLimits })
       engines.push(db)
       await db.write('m,host=a v=1 1\nm,host=b v=2 2')
@@ -220,8 +208,8 @@ describe('EXPLAIN ANALYZE names', () => {
     ['peaks', 0, 'SELECT max(v), host FROM m'],
     ['ends', 0, 'SELECT last(v) FROM m'],
     ['kernel', 0, 'SELECT mean(v) FROM m'],
-    ['sql', 1, 'SELECT v FROM m'],
-    ['sql-aggregate', 1, 'SELECT mean(v) FROM m'],
+    ['file-order', 1, 'SELECT v FROM m'],
+    ['file-order', 1, 'SELECT mean(v) FROM m'],
   ])('the way %s', async (way, engine, text) => {
     const tree = (await engines[engine].ask(`EXPLAIN ANALYZE ${text}`)).join('\n')
     expect(tree.match(/way: .*/g)).toEqual([`way: ${way}`])

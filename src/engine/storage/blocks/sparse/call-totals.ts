@@ -1,4 +1,4 @@
-/** The running result of one call in each cell, which is a bucket of a group. It computes `FOLDED_FUNCTIONS` but `spread`, for fields of any type. */
+/** The running result of one call in each cell, which is a bucket of a group. */
 
 import { type Column, setValid } from '../../../domain/columns/column.js'
 import { missingColumn } from '../../../domain/columns/empty-column.js'
@@ -8,6 +8,8 @@ import { reducedType } from '../../../query/operators/reduce.js'
 import type { Value } from '../../../query/operators/series-builder.js'
 import type { PushableFunction } from '../../../query/scan.js'
 import type { FieldValues, SortedRows } from './sorted-rows.js'
+
+export const SPARSE_FUNCTIONS: readonly PushableFunction[] = ['count', 'sum', 'mean', 'min', 'max', 'first', 'last']
 
 /** A count, a boxed value and a time. */
 export const CELL_BYTES = 40

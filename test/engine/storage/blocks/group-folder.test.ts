@@ -3,14 +3,15 @@ import { expect, test } from 'vitest'
 import { type Column, isValid, setValid } from '../../../../src/engine/domain/columns/column.js'
 import { ALL_TIME } from '../../../../src/engine/domain/time-range.js'
 import { finish } from '../../../../src/engine/domain/work/steps.js'
+import type { Expr } from '../../../../src/engine/influxql/ast.js'
 import { kernelBytes } from '../../../../src/engine/kernel/kernel.js'
 import { type Buckets, FOLDED_FUNCTIONS } from '../../../../src/engine/query/operators/bucket-fold.js'
 import type { AggregateRequest, GroupAggregates } from '../../../../src/engine/query/scan.js'
-import { GroupFolder } from '../../../../src/engine/storage/blocks/aggregate-in-kernel.js'
 import { blockTimesOf } from '../../../../src/engine/storage/blocks/block-times.js'
 import { compactColumn } from '../../../../src/engine/storage/blocks/compact-column.js'
+import { GroupFolder } from '../../../../src/engine/storage/blocks/group-folder.js'
+import { RowMasker } from '../../../../src/engine/storage/blocks/mask-rows.js'
 import type { RowSlice } from '../../../../src/engine/storage/blocks/row-slice.js'
-import type { Comparisons } from '../../../../src/engine/storage/plan/read-comparisons.js'
 
 const REQUEST: AggregateRequest = {
   table: { database: 'db', retentionPolicy: 'autogen', measurement: 'm' },
@@ -20,7 +21,11 @@ const REQUEST: AggregateRequest = {
   range: ALL_TIME,
   isDescending: false,
   rowLimitPerGroup: 0,
-  calls: FOLDED_FUNCTIONS.map((name) => ({ function: name, field: 0, argument: 0 })),
+  calls: FOLDED_FUNCTIONS.filter((name) => name !== 'stddev').map((name) => ({
+    function: name,
+    field: 0,
+    argument: 0,
+  })),
   needsTimes: false,
   window: null,
 }
@@ -38,13 +43,12 @@ function sliceOf(values: readonly (bigint | null)[]): RowSlice {
   return { times, columns: [compactColumn(column)], from: 1, to: values.length }
 }
 
-function foldSlices(
-  slices: readonly RowSlice[],
-  buckets: Buckets,
-  request = REQUEST,
-  condition: Comparisons | null = null,
-) {
-  return new GroupFolder(request, buckets, condition, () => {}).foldMembers([{ group: 0, slices, isLast: true }])
+function foldSlices(slices: readonly RowSlice[], buckets: Buckets, request = REQUEST, filter: Expr | null = null) {
+  const masker = new RowMasker(request.fields)
+  const masked = slices.map((slice) =>
+    filter === null ? slice : { ...slice, mask: finish(masker.mask(filter, slice)) },
+  )
+  return new GroupFolder(request, buckets, () => {}).foldMembers([{ group: 0, slices: masked, isLast: true }])
 }
 
 function rowsOf([aggregates]: readonly GroupAggregates[]): unknown[][] {
@@ -117,12 +121,12 @@ test('times in equal steps get the same buckets as listed times, also at the end
 
 test('a condition counts the rows that pass, for ranks too, and a missing value passes no comparison', async () => {
   const tests = {
-    '=': (a: bigint, b: bigint) => a === b,
-    '!=': (a: bigint, b: bigint) => a !== b,
-    '<': (a: bigint, b: bigint) => a < b,
-    '<=': (a: bigint, b: bigint) => a <= b,
-    '>': (a: bigint, b: bigint) => a > b,
-    '>=': (a: bigint, b: bigint) => a >= b,
+    '=': (a: number, b: number) => a === b,
+    '!=': (a: number, b: number) => a !== b,
+    '<': (a: number, b: number) => a < b,
+    '<=': (a: number, b: number) => a <= b,
+    '>': (a: number, b: number) => a > b,
+    '>=': (a: number, b: number) => a >= b,
   }
   const series = fc.constantFrom(2n, 15n, 31n, 52n, 54n, 63n).chain((bits) => {
     const value = fc.oneof(fc.bigInt(-3n, 3n), fc.bigInt(-(2n ** bits), 2n ** bits - 1n))
@@ -130,8 +134,10 @@ test('a condition counts the rows that pass, for ranks too, and a missing value 
   })
   const comparison = fc.record({
     op: fc.constantFrom(...(Object.keys(tests) as (keyof typeof tests)[])),
-    field: fc.constant(0),
-    literal: fc.integer({ min: -3, max: 3 }),
+    literal: fc.oneof(
+      fc.integer({ min: -6, max: 6 }).map((halves) => halves / 2),
+      fc.constantFrom(127, 127.5, 128, -128, -128.5, 2 ** 15, -(2 ** 31) - 1, 2 ** 40),
+    ),
   })
   const condition = fc.record({
     op: fc.constantFrom('AND', 'OR'),
@@ -139,7 +145,7 @@ test('a condition counts the rows that pass, for ranks too, and a missing value 
   })
   const property = fc.property(fc.array(series, { maxLength: 4 }), condition, fc.nat(100), (all, given, percent) => {
     const passes = (value: bigint) =>
-      given.operands[given.op === 'AND' ? 'every' : 'some'](({ op, literal }) => tests[op](value, BigInt(literal)))
+      given.operands[given.op === 'AND' ? 'every' : 'some'](({ op, literal }) => tests[op](Number(value), literal))
     const expected = [0, 1].flatMap((bucket) => {
       const sorted = all
         .flatMap((values) => values.slice(Math.max(1, 150 * bucket), 150 * bucket + 150))
@@ -154,7 +160,17 @@ test('a condition counts the rows that pass, for ranks too, and a missing value 
     const names = ['count', 'max', 'median', 'percentile'] as const
     const request = { ...REQUEST, calls: names.map((name) => ({ function: name, field: 0, argument: percent })) }
     const buckets = { baseNs: -20n, intervalNs: 150n, count: 2 }
-    expect(rowsOf(finish(foldSlices(all.map(sliceOf), buckets, request, given)))).toEqual(expected)
+    const filter = given.operands
+      .map(
+        ({ op, literal }): Expr => ({
+          kind: 'binary',
+          op,
+          lhs: { kind: 'varref', name: 'v', type: null },
+          rhs: { kind: 'number', value: literal },
+        }),
+      )
+      .reduce((lhs, rhs) => ({ kind: 'binary', op: given.op, lhs, rhs }))
+    expect(rowsOf(finish(foldSlices(all.map(sliceOf), buckets, request, filter)))).toEqual(expected)
   })
   await fc.assert(property, { seed: 1, numRuns: 300 })
 })

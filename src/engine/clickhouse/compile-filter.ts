@@ -1,60 +1,33 @@
 /**
- * Compiles a remaining condition on fields to SQL over the relation's columns. Literals become bound values, never
- * text. When SQL cannot express exactly what InfluxDB means, returns null, and the caller filters the rows itself
- * (filter-rows.ts).
+ * Compiles a remaining condition on fields to ClickHouse's SQL. When SQL cannot express exactly what InfluxDB means, it returns null, and
+ * the caller filters the rows itself (filter-rows.ts).
  */
 
-import { GENERAL_COST_MAX } from '../../domain/compile-regex.js'
-import type { FieldType } from '../../domain/field-type.js'
-import type { SqlValue } from '../../duckdb/duckdb.js'
-import type { CastType, Expr } from '../../influxql/ast.js'
-import { referredField } from '../../query/scan.js'
-import { neverHolds } from '../plan/never-holds.js'
-import type { RelationField } from './compile-field.js'
+import { GENERAL_COST_MAX } from '../domain/compile-regex.js'
+import type { FieldType } from '../domain/field-type.js'
+import type { CastType, Expr } from '../influxql/ast.js'
+import { referredField, type ScanField } from '../query/scan.js'
+import { neverHolds } from '../storage/plan/never-holds.js'
+import { floatLiteral, stringLiteral } from './sql-text.js'
 
-export interface CompiledFilter {
-  readonly sql: string
-  readonly values: readonly SqlValue[]
-}
-
-/** What differs between the SQL of the row stores. */
-export interface FilterDialect {
-  literal(value: SqlValue): string
-  match(column: string, source: string): string
-  /** Whether `<` and `>` may be NULL for a missing field. Only such a bare comparison is pushed down to the statistics of row groups. */
-  readonly hasPushdown?: true
-}
+type SqlValue = bigint | number | string | boolean
 
 const COMPARISON = { '=': '=', '!=': '<>', '<': '<', '<=': '<=', '>': '>', '>=': '>=' } as const
 
-export function compileFilter(filter: Expr, fields: readonly RelationField[]): CompiledFilter | null {
-  const values: SqlValue[] = []
-  const literal = (value: SqlValue): string => {
-    values.push(value)
-    return '?'
-  }
-  const sql = compileCondition(filter, fields, {
-    literal,
-    hasPushdown: true,
-    match: (column, source) => `regexp_matches(${column}, ${literal(source)})`,
-  })
-  return sql === null ? null : { sql, values }
-}
-
 /** The fields are the columns `f0`, `f1`, … */
-export function compileCondition(expr: Expr, fields: readonly RelationField[], dialect: FilterDialect): string | null {
+export function compileCondition(expr: Expr, fields: readonly ScanField[]): string | null {
   switch (expr.kind) {
     case 'paren':
-      return compileCondition(expr.expr, fields, dialect)
+      return compileCondition(expr.expr, fields)
     case 'boolean':
       return expr.value ? 'true' : 'false'
     case 'binary': {
       if (expr.op === 'AND' || expr.op === 'OR') {
-        const lhs = compileCondition(expr.lhs, fields, dialect)
-        const rhs = lhs === null ? null : compileCondition(expr.rhs, fields, dialect)
+        const lhs = compileCondition(expr.lhs, fields)
+        const rhs = lhs === null ? null : compileCondition(expr.rhs, fields)
         return rhs === null ? null : `(${lhs} ${expr.op} ${rhs})`
       }
-      return neverHolds(expr, fields) ? 'false' : compileComparison(expr, fields, dialect)
+      return neverHolds(expr, fields) ? 'false' : compileComparison(expr, fields)
     }
     default:
       return null
@@ -65,12 +38,8 @@ export function compileCondition(expr: Expr, fields: readonly RelationField[], d
  * Compiles `field op literal` and `literal op field` for comparable types. The comparison is false when the field is
  * missing.
  */
-function compileComparison(
-  expr: Extract<Expr, { kind: 'binary' }>,
-  fields: readonly RelationField[],
-  dialect: FilterDialect,
-): string | null {
-  if (expr.op === '=~' || expr.op === '!~') return compileMatch(expr, fields, dialect)
+function compileComparison(expr: Extract<Expr, { kind: 'binary' }>, fields: readonly ScanField[]): string | null {
+  if (expr.op === '=~' || expr.op === '!~') return compileMatch(expr, fields)
   if (!(expr.op in COMPARISON)) return null
   const operator = COMPARISON[expr.op as keyof typeof COMPARISON]
   const [lhs, rhs] = [withoutParens(expr.lhs), withoutParens(expr.rhs)]
@@ -81,11 +50,9 @@ function compileComparison(
   if (index < 0 || isCast(reference.type, fields[index].type)) return null
   const value = literalFor(literal, fields[index].type)
   if (value === null) return null
-  const sides = [`f${index}`, dialect.literal(value)]
+  const sides = [`f${index}`, printLiteral(value)]
   if (!isFieldFirst) sides.reverse()
-  const sql = sides.join(` ${operator} `)
-  // A condition has no NOT, so NULL drops the same rows as false.
-  return dialect.hasPushdown && !isEquality(operator) ? sql : `coalesce(${sql}, false)`
+  return `coalesce(${sides.join(` ${operator} `)}, false)`
 }
 
 function isCast(type: CastType | null, fieldType: FieldType): boolean {
@@ -95,8 +62,7 @@ function isCast(type: CastType | null, fieldType: FieldType): boolean {
 /** The regular expressions of both are RE2, like Go's. */
 function compileMatch(
   { op, lhs, rhs }: Extract<Expr, { kind: 'binary' }>,
-  fields: readonly RelationField[],
-  dialect: FilterDialect,
+  fields: readonly ScanField[],
 ): string | null {
   const reference = withoutParens(lhs)
   if (reference.kind !== 'varref' || rhs.kind !== 'regex' || rhs.source.includes('\0')) return null
@@ -104,11 +70,13 @@ function compileMatch(
   if (rhs.source.length > GENERAL_COST_MAX) return null
   const index = referredField(fields, reference)
   if (index < 0 || fields[index].type !== 'string' || isCast(reference.type, 'string')) return null
-  return `coalesce(${op === '!~' ? 'NOT ' : ''}${dialect.match(`f${index}`, rhs.source)}, false)`
+  // ClickHouse's RE2 lets a dot match a line break by default.
+  return `coalesce(${op === '!~' ? 'NOT ' : ''}match(f${index}, ${stringLiteral(`(?-s)${rhs.source}`)}), false)`
 }
 
-function isEquality(operator: string): boolean {
-  return operator === '=' || operator === '<>'
+function printLiteral(value: SqlValue): string {
+  if (typeof value === 'string') return stringLiteral(value)
+  return typeof value === 'number' ? floatLiteral(value) : `toInt64(${value})`
 }
 
 /** Returns the literal as a value to compare with a column of `type`, or null when SQL would compare differently. */

@@ -1,0 +1,155 @@
+/**
+ * Computes the calls of a request from slices of rows: for one group after the other, or for many at once from rows in file order.
+ * The kernel keeps a total for most calls. For the others it only counts the values, and a collector keeps what they need.
+ */
+
+import type { Column } from '../../domain/columns/column.js'
+import type { Steps } from '../../domain/work/steps.js'
+import {
+  BucketFold,
+  type Buckets,
+  FOLDED_ROWS_MAX,
+  type FoldedCall,
+  isFolded,
+} from '../../query/operators/bucket-fold.js'
+import type { CellTotals } from '../../query/operators/cell-totals.js'
+import { sliceValidity } from '../../query/operators/column-slice.js'
+import type { AggregateRequest, GroupAggregates } from '../../query/scan.js'
+import { placeTimes, runOf } from './block-times.js'
+import { ChosenTexts } from './chosen-texts.js'
+import { type BlockColumn, castRows } from './compact-column.js'
+import { GatheredValues, type NumberType, type TakeMemory, withoutEmptyBuckets } from './gathered-values.js'
+import type { RowSlice } from './row-slice.js'
+import type { GroupMember } from './series-reader.js'
+
+/** Shorter runs of equal steps are faster when their times are written out. */
+const RUN_ROWS_MIN = 128
+
+export class GroupFolder {
+  readonly #request: AggregateRequest
+  readonly #bucketCount: number
+  readonly #fold: BucketFold
+  /** For each field that a call gathers. `calls` has indexes into the request's. */
+  readonly #gathered: { readonly field: number; readonly calls: readonly number[]; readonly values: GatheredValues }[] =
+    []
+  /** For each `first` or `last` of strings. */
+  readonly #chosen: { readonly call: number; readonly texts: ChosenTexts }[] = []
+
+  /** `groupCount` is the number of groups that are open at once. */
+  constructor(request: AggregateRequest, buckets: Buckets, takeMemory: TakeMemory, groupCount = 1) {
+    const { calls, fields, needsTimes } = request
+    const gathering: number[] = []
+    const folded = calls.map(({ function: name, field }, call): FoldedCall => {
+      const { type } = fields[field]
+      if (isFolded({ function: name, type })) return { function: name, type, needsTime: needsTimes }
+      if (name === 'first' || name === 'last') this.#chosen.push({ call, texts: new ChosenTexts(name, takeMemory) })
+      else gathering.push(call)
+      return { function: 'count', type }
+    })
+    for (const [field, own] of Map.groupBy(gathering, (call) => calls[call].field)) {
+      const values = new GatheredValues(fields[field].type as NumberType, groupCount * buckets.count, takeMemory)
+      this.#gathered.push({ field, calls: own, values })
+    }
+    this.#request = request
+    this.#bucketCount = buckets.count
+    this.#fold = new BucketFold(folded, buckets)
+  }
+
+  /** Returns the groups that end with one of the members. */
+  *foldMembers(members: readonly Pick<GroupMember, 'group' | 'slices' | 'isLast'>[]): Steps<GroupAggregates[]> {
+    const fold = this.#fold
+    const results: GroupAggregates[] = []
+    for (const { group, slices, isLast } of members) {
+      for (const slice of slices) {
+        for (let from = slice.from, to = 0; from < slice.to; from = to) {
+          to = setTimes(fold, slice, from)
+          this.#addRows(slice, from, sliceValidity(slice.mask ?? null, from - slice.from, to - slice.from))
+          if (!fold.isStepDone) continue
+          fold.park()
+          yield null
+        }
+      }
+      const result = isLast ? this.#take(group) : null
+      if (result === null) continue
+      const whole = this.#gathered.length + this.#chosen.length === 0 ? result : yield* this.#complete(result, 0)
+      if (whole !== null) results.push(whole)
+    }
+    fold.park()
+    return results
+  }
+
+  /** Adds rows in any order, whose times are written out. `groups` has the group of each row in `totals`, or -1. */
+  *foldCells(slice: RowSlice, groups: Int32Array, totals: CellTotals): Steps<void> {
+    for (let from = slice.from; from < slice.to; from += FOLDED_ROWS_MAX) {
+      const to = Math.min(slice.to, from + FOLDED_ROWS_MAX)
+      const mask = this.#fold.setCells(slice.times.values.subarray(from, to), groups.subarray(from, to))
+      this.#addRows(slice, from, mask, totals)
+      yield null
+    }
+  }
+
+  /** Returns the result of a group of `totals`, which has the number `group` in the request. Take them in ascending order. */
+  *takeCells(totals: CellTotals, index: number, group: number): Steps<GroupAggregates | null> {
+    this.#fold.resume(totals.ofGroup(index))
+    const result = this.#take(group)
+    return result && (yield* this.#complete(result, index * this.#bucketCount))
+  }
+
+  /** The rows are those whose times were set last. */
+  #addRows(slice: RowSlice, from: number, mask: Uint32Array | null, totals?: CellTotals): void {
+    const [fold, { calls, fields }] = [this.#fold, this.#request]
+    for (const { field, values } of this.#gathered) {
+      const column = this.#columnOf(slice, field, from)
+      if (column !== null)
+        values.add(fold.gather(fields[field].type, column, column === slice.columns[field] ? from : 0, mask))
+    }
+    for (const { call, texts } of this.#chosen) texts.add(slice, calls[call].field, from, mask, fold.runs)
+    totals?.touch(fold.runs)
+    for (let call = 0; call < calls.length; call++) {
+      const { field } = calls[call]
+      const column = this.#columnOf(slice, field, from)
+      if (column !== null) fold.add(call, column, column === slice.columns[field] ? from : 0, mask, totals)
+    }
+  }
+
+  /** Returns the slice's own column, or else its rows from `from` on in the requested type. */
+  #columnOf({ columns }: RowSlice, field: number, from: number): BlockColumn | null {
+    const [stored, { type }] = [columns[field], this.#request.fields[field]]
+    return stored === null || stored.type === type ? stored : castRows(stored, from, from + this.#fold.rowCount, type)
+  }
+
+  #take(group: number): GroupAggregates | null {
+    const taken = this.#fold.take()
+    return (
+      taken && { group, rowCount: taken.rowCount, buckets: taken.buckets, values: taken.values, times: taken.times }
+    )
+  }
+
+  /** Replaces the counts of the calls that have a collector by their results. */
+  *#complete(folded: GroupAggregates, firstCell: number): Steps<GroupAggregates | null> {
+    const [values, times] = [[...folded.values], [...folded.times]]
+    for (const { call, texts } of this.#chosen) {
+      const chosen = texts.take(firstCell, firstCell + this.#bucketCount, values[call].validity, folded.rowCount)
+      values[call] = { type: 'string', values: chosen.texts, validity: values[call].validity } as Column
+      if (this.#request.needsTimes) times[call] = BigInt64Array.of(chosen.timeNs)
+    }
+    for (const gathered of this.#gathered) {
+      const calls = gathered.calls.map((call) => this.#request.calls[call])
+      const columns = yield* gathered.values.take(calls, values[gathered.calls[0]].values as BigInt64Array)
+      for (const [i, call] of gathered.calls.entries()) values[call] = columns[i]
+    }
+    return withoutEmptyBuckets({ ...folded, values, times })
+  }
+}
+
+function setTimes(fold: BucketFold, { times, to: end }: RowSlice, from: number): number {
+  const { runs, values } = times
+  let to = Math.min(end, from + FOLDED_ROWS_MAX)
+  const run = runs === null ? 0 : runOf(runs.starts, from)
+  const runEnd = runs === null ? from : run + 1 < runs.starts.length ? runs.starts[run + 1] : to
+  if (runs !== null && (runEnd >= to || runEnd - from >= RUN_ROWS_MIN)) {
+    to = Math.min(to, runEnd)
+    fold.setSteps(to - from, values[run], runs.steps[run], from - runs.starts[run])
+  } else fold.setTimes(to - from, (at) => placeTimes(times, from, to, at))
+  return to
+}

@@ -1,0 +1,137 @@
+/**
+ * The general access path: it takes any request, and needs a bounded memory for it. An aggregate adds each point to the totals of its
+ * group and bucket. A scan collects the points and sorts them. What does not fit into memory is read in parts: some groups at a
+ * time, and a single large group in spans of time.
+ */
+
+import { firstNotBelow } from '../../domain/collections/first-not-below.js'
+import { orderByTime, sortByDigit } from '../../domain/columns/order-by-time.js'
+import type { TimeRange } from '../../domain/time-range.js'
+import type { QueryMemory } from '../../domain/work/memory-budget.js'
+import { countUp } from '../../domain/work/sort-in-steps.js'
+import { finishWith, type Pieces } from '../../domain/work/steps.js'
+import type { Buckets } from '../../query/operators/bucket-fold.js'
+import { CellTotals, groupTotalsBytes } from '../../query/operators/cell-totals.js'
+import {
+  type AggregateRequest,
+  decidingFieldCount,
+  type GroupAggregates,
+  type GroupRows,
+  type ScanRequest,
+} from '../../query/scan.js'
+import { isAnyValid } from '../blocks/first-rows.js'
+import { GroupFolder } from '../blocks/group-folder.js'
+import { takePieces } from '../blocks/merge-series.js'
+import type { FileOrderPlan } from '../plan/plan-read.js'
+import { clipToSources, type SourceSet } from '../source-set.js'
+import { type CollectedRows, collectedBytes, collectInSpans, collectRows, inParts } from './collect-rows.js'
+import { PointWalker } from './walk-points.js'
+import { type SeriesPositions, takeNumbers, type WalkContext } from './walk-sources.js'
+
+export async function* aggregateInFileOrder(
+  context: WalkContext,
+  set: SourceSet,
+  request: AggregateRequest,
+  plan: FileOrderPlan & { readonly buckets: Buckets },
+  memory: QueryMemory,
+): AsyncGenerator<GroupAggregates> {
+  const { groups, calls, range } = request
+  const { buckets, partBytes } = plan
+  const walker = new PointWalker(context, set, request, plan, memory)
+  const groupBytes = groupTotalsBytes(buckets.count, calls.length)
+  const share = memory.open()
+  try {
+    for (let first = 0, end = 0; first < groups.length; first = end) {
+      end = Math.min(groups.length, first + Math.ceil(partBytes / groupBytes))
+      share.hold((end - first) * groupBytes)
+      const folder = new GroupFolder(request, buckets, (byteCount) => share.take(byteCount), end - first)
+      const totals = new CellTotals(end - first, buckets.count, calls.length)
+      const indexes = walker.series.groups.map((group) => group - first)
+      for await (const piece of walker.walk(first, end, range))
+        await finishWith(folder.foldCells(piece, takeNumbers(indexes, piece.positions), totals), context.pause)
+      for (let group = first; group < end; group++) {
+        const result = await finishWith(folder.takeCells(totals, group - first, group), context.pause)
+        if (result !== null) yield result
+        await context.pause()
+      }
+    }
+  } finally {
+    share.release()
+  }
+}
+
+export async function* scanInFileOrder(
+  context: WalkContext,
+  set: SourceSet,
+  request: ScanRequest,
+  plan: FileOrderPlan,
+  memory: QueryMemory,
+): AsyncGenerator<GroupRows> {
+  const { groups, isDescending } = request
+  const { pause } = context
+  const range = clipToSources(set.sources, request.range)
+  if (range === null) return
+  const walker = new PointWalker(context, set, request, plan, memory)
+  const fields = request.fields.slice(0, request.outputFieldCount)
+  const room = { share: memory.open(), byteCountMax: plan.partBytes, pause }
+  // A condition mostly lets few rows pass.
+  const firstShare = plan.filter === null ? plan.partBytes / (plan.rowCount * collectedBytes(fields.length)) : 1
+  const rowsLeft = new Float64Array(groups.length).fill(request.rowLimitPerGroup || Number.POSITIVE_INFINITY)
+  async function* emit(rows: CollectedRows): AsyncGenerator<GroupRows> {
+    for (const piece of sortRows(rows, walker.series, request, rowsLeft)) {
+      if (piece === null) await pause()
+      else yield piece
+    }
+  }
+  // A group that is too large by the estimate is not tried as a whole.
+  const collectGroups = async ({ startNs: first, endNs: end }: TimeRange) =>
+    firstShare * groups.length < 1
+      ? null
+      : await collectRows(walker.walk(Number(first), Number(end), range), fields, room)
+  try {
+    const all = { startNs: 0n, endNs: BigInt(groups.length) }
+    for await (const { part, rows } of inParts(all, { ...room, firstShare, isDescending: false }, collectGroups)) {
+      if (rows !== null) {
+        yield* emit(rows)
+        continue
+      }
+      const group = Number(part.startNs)
+      const source = { walk: (span: TimeRange) => walker.walk(group, group + 1, span), fields }
+      const cutting = { firstShare: Math.min(1 / 2, firstShare * groups.length), isDescending }
+      for await (const span of collectInSpans(range, cutting, source, room)) {
+        yield* emit(span)
+        if (rowsLeft[group] === 0) break
+      }
+    }
+  } finally {
+    room.share.release()
+  }
+}
+
+/** Three stable sorts order the rows by group, time and series. `rowsLeft` has the rest of each group's limit. */
+function* sortRows(
+  { positions, times, columns }: CollectedRows,
+  series: SeriesPositions,
+  request: ScanRequest,
+  rowsLeft: Float64Array,
+): Pieces<GroupRows> {
+  let order = sortByDigit(countUp(positions.length), positions, series.ordinals.length)
+  yield null
+  order = yield* orderByTime(times, order)
+  yield null
+  const groups = takeNumbers(series.groups, positions)
+  if (rowsLeft.length > 1) order = sortByDigit(order, groups, rowsLeft.length)
+  const deciding = columns.slice(0, decidingFieldCount(request))
+  if (deciding.length > 0 && deciding.every(({ validity }) => validity !== null))
+    order = order.filter((row) => isAnyValid(deciding, row))
+  const ordinals = new Uint32Array(takeNumbers(series.ordinals, positions).buffer)
+  for (let from = 0, to = 0; from < order.length; from = to) {
+    yield null
+    const group = groups[order[from]]
+    to = firstNotBelow((i) => groups[order[i]], from, order.length, group + 1)
+    const all = order.subarray(from, to)
+    const own = (request.isDescending ? all.reverse() : all).subarray(0, rowsLeft[group])
+    rowsLeft[group] -= own.length
+    yield* takePieces({ group, rowCount: times.length, timestamps: times, series: ordinals, columns }, own)
+  }
+}
