@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { BIN } from '../support/built-bin.js'
+import { hasLoadedDuckdb } from '../support/sql-children.js'
 import { type ServerProcess, startServer } from './harness/server-process.js'
 
 export interface HyperbyteOptions {
@@ -15,11 +16,12 @@ export interface HyperbyteOptions {
   readonly env?: Readonly<Record<string, string>>
 }
 
-export function startHyperbyte(options: HyperbyteOptions = {}): Promise<ServerProcess> {
+/** `stop` rejects if the server's own process has loaded DuckDB. */
+export async function startHyperbyte(options: HyperbyteOptions = {}): Promise<ServerProcess> {
   const folder = options.folder ?? mkdtempSync(path.join(tmpdir(), 'hyperbyte-'))
   const dataDir = path.join(folder, 'data')
   mkdirSync(dataDir, { recursive: true })
-  return startServer({
+  const server = await startServer({
     name: 'hyperbyte',
     command: process.execPath,
     args: [BIN, 'serve', '--data-dir', dataDir, '--bind', `127.0.0.1:${options.port ?? 0}`, ...(options.flags ?? [])],
@@ -28,4 +30,10 @@ export function startHyperbyte(options: HyperbyteOptions = {}): Promise<ServerPr
     env: options.env,
     startMsMax: 120_000,
   })
+  const stop = async (): Promise<void> => {
+    const isLoaded = hasLoadedDuckdb(server.pid)
+    await server.stop()
+    if (isLoaded) throw new Error("the server's own process has loaded DuckDB")
+  }
+  return { ...server, stop }
 }

@@ -7,6 +7,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from 'vitest'
+import { forbidDuckdbInServers } from '../support/watch-duckdb.js'
 import { generateHistory } from './generate/generate-history.js'
 import { type History, parseHistory, printHistory } from './history.js'
 import { type Failure, runHistory } from './run-history.js'
@@ -41,6 +42,7 @@ export async function checkHistories(world: World, plan: Plan): Promise<Set<stri
   const seconds = Number(process.env['HYPERBYTE_SECONDS'] ?? plan.seconds)
   const endMs = performance.now() + 1000 * seconds
   const done = new Set<string>()
+  forbidDuckdbInServers()
   let count = 0
   for (; count < plan.historyCount || performance.now() < endMs; count++) {
     const seed = Number(firstSeed) + count

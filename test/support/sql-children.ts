@@ -17,6 +17,10 @@ export function isSqlProcess(pid: number): boolean {
   return readProc(pid, 'cmdline').includes('sql-process.js')
 }
 
+export function hasLoadedDuckdb(pid: number): boolean {
+  return readProc(pid, 'maps').includes('/libduckdb.so')
+}
+
 /** A process may end at any moment. */
 export function signalSqlChildren(server: number, signal: NodeJS.Signals): number {
   const children = sqlChildrenOf(server)

@@ -12,7 +12,13 @@ import { stateOf, textRows } from '../../daemon/postgres/open-test-postgres.js'
 import { BIN, requireBuild, runBin } from '../../support/built-bin.js'
 import { needs } from '../../support/needs.js'
 import { serveBin, stopServed } from '../../support/serve-bin.js'
-import { isSqlProcess, signalSqlChildren, sqlChildrenOf, statusOf } from '../../support/sql-children.js'
+import {
+  hasLoadedDuckdb,
+  isSqlProcess,
+  signalSqlChildren,
+  sqlChildrenOf,
+  statusOf,
+} from '../../support/sql-children.js'
 import { CRASHES, UNSTOPPABLE } from './harmful-sql.js'
 
 const { test } = needs('linux')
@@ -178,7 +184,7 @@ test('DuckDB adds few threads to a child, which has no file or secret of the ser
   })
   // One thread reads, and one belongs to the allocator.
   expect(statusOf(child, 'Threads') - Number(ofNode)).toBeLessThanOrEqual(2)
-  expect(readFileSync(`/proc/${server.pid}/maps`, 'utf8')).not.toContain('duckdb')
+  expect([server.pid, child].map(hasLoadedDuckdb)).toEqual([false, true])
   const files = readdirSync(`/proc/${child}/fd`).map((fd) => readlinkSync(`/proc/${child}/fd/${fd}`))
   expect(files.filter((file) => file.startsWith(server.dataDir))).toEqual([])
   expect(read('environ')).not.toContain('hidden')

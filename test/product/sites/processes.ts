@@ -4,6 +4,7 @@ import path from 'node:path'
 import { TestCluster } from '../../cluster/test-cluster.js'
 import { runHere } from '../../support/run-here.js'
 import { type ServedBin, serveBin, stopServed } from '../../support/serve-bin.js'
+import { hasLoadedDuckdb } from '../../support/sql-children.js'
 import { ProcessClocks, WRONG_CLOCK } from './process-clocks.js'
 import type { Place, Site, World } from './site.js'
 
@@ -18,6 +19,7 @@ export const ONE_PROCESS: World = {
     const serve = (now: Place) => serveBin(['--data-dir', dataDir], { environment: environmentOf(now) })
     let server: ServedBin = await serve(place)
     return siteOf(dataDir, () => [server.url], {
+      processIds: () => [server.child.pid!],
       clock: new ProcessClocks([dataDir], async () => {}),
       stop: async (how) => void (await stopServed(server, SIGNALS[how])),
       start: async (_node, now) => {
@@ -54,6 +56,7 @@ export const THREE_NODES: World = {
     }
     await waitForAll()
     return siteOf(cluster.directoryOf(1), () => nodes.map((node) => cluster.urlOf(node)), {
+      processIds: () => nodes.map((node) => cluster.processIdOf(node)),
       stop: (how, node) => cluster.stop(node + 1, SIGNALS[how]),
       start: (node, now) =>
         cluster.startNode(node + 1, { environment: { ...environment, ...environmentOf(now) } }).then(waitForAll),
@@ -75,12 +78,23 @@ function environmentOf({ tierUrl, environment, layout }: Place): Record<string, 
   }
 }
 
-function siteOf(dataDir: string, urlsOf: () => string[], life: Pick<Site, 'stop' | 'start' | 'close' | 'clock'>): Site {
+interface Life extends Pick<Site, 'stop' | 'start' | 'close' | 'clock'> {
+  processIds(): number[]
+}
+
+function siteOf(dataDir: string, urlsOf: () => string[], { processIds, ...life }: Life): Site {
+  const endChecked = async (end: () => Promise<void>): Promise<void> => {
+    const isLoaded = processIds().some(hasLoadedDuckdb)
+    await end()
+    if (isLoaded) throw new Error("a server's own process has loaded DuckDB")
+  }
   const compact = async (...flags: string[]): Promise<void> => {
     for (const url of urlsOf()) await runHere(['debug', 'compact', '--host', url, '--yes', ...flags])
   }
   return {
     ...life,
+    stop: (...args) => endChecked(() => life.stop(...args)),
+    close: () => endChecked(life.close),
     dataDir,
     isSelfRunning: true,
     get urls() {
