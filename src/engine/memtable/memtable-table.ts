@@ -88,6 +88,8 @@ export class MemtableTable implements TableContent {
   late: TimeSpan | null = null
   /** In order of the deletes. The array is replaced, never changed in place, because running queries use it. */
   hidden = NOTHING_HIDDEN
+  /** Resolves when the rows were flushed or dropped, and their last query has ended. */
+  readonly unused = Promise.withResolvers<void>()
 
   #chunks: MemtableChunk[] | null = []
   readonly #numbers = new SeriesNumbers()
@@ -193,6 +195,7 @@ export class MemtableTable implements TableContent {
   free(): void {
     freeBuffers(this.chunks.map(({ words }) => words))
     this.#chunks = null
+    this.unused.resolve()
   }
 
   /** Returns a chunk with room for the row `from`. */

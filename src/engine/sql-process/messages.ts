@@ -32,7 +32,7 @@ export type Work =
   /** The first request. `macros` are statements that create them. */
   | { readonly kind: 'open'; readonly options: DuckdbOptions; readonly macros: readonly string[] }
   /** The process answers each part of the rows when it has appended it. The further parts come as `rows`. */
-  | { readonly kind: 'create'; readonly table: TableShape; readonly part: TablePart }
+  | { readonly kind: 'fill'; readonly table: TableShape; readonly isNew: boolean; readonly part: TablePart }
   | { readonly kind: 'drop'; readonly table: string }
   | { readonly kind: 'types'; readonly statement: UserStatement }
   | { readonly kind: 'select'; readonly statement: UserStatement }

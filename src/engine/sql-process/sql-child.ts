@@ -91,7 +91,7 @@ async function perform(id: number, work: Work): Promise<Partial<Answer>> {
   try {
     if (work.kind === 'types') return { types: await inferParameterTypes(duckdb, work.statement) }
     if (work.kind === 'select') return await select(duckdb, id, work)
-    await (work.kind === 'create' ? create(duckdb, id, work) : duckdb.dropTable(work.table))
+    await (work.kind === 'fill' ? fill(duckdb, id, work) : duckdb.dropTable(work.table))
     return {}
   } catch (error) {
     throw duckdb.explain(error)
@@ -112,10 +112,10 @@ async function select(duckdb: Duckdb, id: number, { statement }: Work & { kind: 
   return { columns }
 }
 
-async function create(duckdb: Duckdb, id: number, { table, part: first }: Work & { kind: 'create' }): Promise<void> {
+async function fill(duckdb: Duckdb, id: number, { table, isNew, part: first }: Work & { kind: 'fill' }): Promise<void> {
   const call = running.get(id)!
   const declared = table.columns.map(({ name, type }) => `"${name}" ${SQL_TYPE[type]}`)
-  await duckdb.run(`CREATE TABLE ${table.name} (${declared.join(', ')})`)
+  if (isNew) await duckdb.run(`CREATE TABLE ${table.name} (${declared.join(', ')})`)
   const appendParts = async (appender: ColumnAppender): Promise<void> => {
     for (let part = first; ; part = call.nextPart!) {
       call.nextPart = undefined

@@ -1,6 +1,7 @@
 /**
  * One statement's use of one SQL process. A lease never moves to another process, so the statement cannot miss rows that it has copied
- * there. Its requests and tables end with it. A process that does not obey is retired, and killed when its other statements have had time to end.
+ * there. Its requests end with it, and so do its tables unless they are kept. A process that does not obey is retired, and killed when
+ * its other statements have had time to end.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
@@ -21,6 +22,19 @@ export interface StatementRows {
   readonly columns: readonly SqlColumn[]
   /** Returns null after the last row. */
   next(): Promise<SqlChunk | null>
+}
+
+/** Rows that never change, and to which further ones are added. */
+export interface GrowingRows {
+  /** Identifies the rows. Resolves when no statement will read them again. */
+  readonly unused: Promise<void>
+  /** Identifies the choice of columns. */
+  readonly key: string
+  readonly columns: TableShape['columns']
+  readonly rowCount: number
+  /** The estimated size of a table with all of them. */
+  readonly byteCount: number
+  readFrom(row: number): AsyncIterable<ColumnChunk>
 }
 
 let tableCount = 0
@@ -81,6 +95,40 @@ export class SqlLease {
   async createTable(columns: TableShape['columns'], rows: AsyncIterable<ColumnChunk>): Promise<string> {
     const table = { name: `${OWN_TABLE_PREFIX}${tableCount++}`, columns }
     this.#tables.add(table.name)
+    await this.#fill(table, rows, { isNew: true })
+    return table.name
+  }
+
+  /**
+   * Returns the name of a table that begins with these rows, and that the process keeps for later statements. Returns null if more than
+   * `missingCountMax` rows would have to be copied, or if the process has no room for them.
+   */
+  async keepTable(rows: GrowingRows, missingCountMax: number): Promise<string | null> {
+    const process = this.#process
+    const tables = process.kept.getOrInsert(rows.unused, new Map())
+    while (tables.get(rows.key)?.filling) {
+      await Promise.race([tables.get(rows.key)!.filling, this.#released.promise])
+      this.check()
+    }
+    const kept = tables.get(rows.key) ?? { name: `${OWN_TABLE_PREFIX}${tableCount++}`, rowCount: 0, byteCount: 0 }
+    const { name, rowCount: from } = kept
+    if (from >= rows.rowCount) return from > 0 ? name : null
+    if (rows.rowCount - from > missingCountMax || rows.byteCount - kept.byteCount > process.freeKeptBytes) return null
+    process.freeKeptBytes -= rows.byteCount - kept.byteCount
+    tables.set(rows.key, Object.assign(kept, { rowCount: rows.rowCount, byteCount: rows.byteCount }))
+    const filled = this.#fill({ name, columns: rows.columns }, rows.readFrom(from), { isNew: from === 0 })
+    // After a failure, nobody knows which rows the table has. Running statements may still read its earlier rows.
+    kept.filling = filled.catch(() => tables.delete(rows.key)).then(() => (kept.filling = undefined))
+    const drop = (): void => {
+      process.freeKeptBytes += kept.byteCount
+      process.request({ kind: 'drop', table: name })
+    }
+    if (from === 0) void Promise.all([rows.unused, this.ended]).then(drop)
+    await filled
+    return name
+  }
+
+  async #fill(table: TableShape, rows: AsyncIterable<ColumnChunk>, { isNew }: { isNew: boolean }): Promise<void> {
     let call: Call | undefined
     let chunks: ColumnChunk[] = []
     let byteCount = 0
@@ -89,7 +137,7 @@ export class SqlLease {
       const part = { chunks, isLast }
       await call?.next()
       call?.control({ kind: 'rows', part })
-      call ??= this.#request({ kind: 'create', table, part })
+      call ??= this.#request({ kind: 'fill', table, isNew, part })
       chunks = []
       byteCount = 0
     }
@@ -102,7 +150,6 @@ export class SqlLease {
     }
     await send(true)
     await call!.next()
-    return table.name
   }
 
   /** Frees a table before the lease ends. */

@@ -16,6 +16,16 @@ const ENTRY = new URL('../../../bin/sql-process.js', import.meta.url)
 const isProgramUnchanged = watchProgram(new URL('../bundle/sql-child.js', ENTRY))
 /** V8 frees the buffers of sent chunks when it collects its young generation, so that is small. */
 const NODE_FLAGS = ['--max-semi-space-size=2']
+/** The share of DuckDB's memory that kept tables may take. DuckDB spills them when a statement needs it. */
+const KEPT_SHARE = 1 / 4
+
+export interface KeptTable {
+  readonly name: string
+  rowCount: number
+  byteCount: number
+  /** Set while a statement appends rows. Never rejects. */
+  filling?: Promise<unknown> | undefined
+}
 
 /** The answers to one request. */
 export class Call {
@@ -73,6 +83,9 @@ export class SqlProcess {
   isRetired = false
   usage: Usage = { cpuSeconds: 0, rssBytes: 0 }
   idleTimer: NodeJS.Timeout | undefined
+  /** The tables that outlast their statements, by `GrowingRows.unused` and `key`. */
+  readonly kept = new WeakMap<Promise<void>, Map<string, KeptTable>>()
+  freeKeptBytes: number
   readonly #child: ChildProcess
   readonly #calls = new Map<number, Call>()
   #nextId = 0
@@ -91,6 +104,7 @@ export class SqlProcess {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     })
     this.#child = child
+    this.freeKeptBytes = KEPT_SHARE * open.options.memoryBytesMax
     child.on('message', (message: Answer | Usage) => this.#receive(message))
     this.ended = new Promise<void>((resolve) => {
       const end = (fault: HyperbyteError): void => {

@@ -79,8 +79,7 @@ export class Generations {
 
   /** Removes the table's rows. */
   drop(key: string): void {
-    // A flush may still read these rows, so they are left to the garbage collector.
-    for (const memtable of this.#all()) memtable.drop(key)
+    for (const memtable of this.#all()) this.#dropRows(memtable, key)
   }
 
   /** Hides rows. If no row of a memtable part remains, removes the part at once. */
@@ -88,7 +87,7 @@ export class Generations {
     for (const memtable of this.#all()) {
       const rows = memtable.tables.get(key)
       if (rows === undefined || rows.span === null || !touchesSpan(tombstone, rows.span)) continue
-      if (tombstone.seriesIds === null && coversSpan(tombstone, rows.span)) memtable.drop(key)
+      if (tombstone.seriesIds === null && coversSpan(tombstone, rows.span)) this.#dropRows(memtable, key)
       else memtable.hide(key, tombstone)
     }
   }
@@ -162,6 +161,13 @@ export class Generations {
 
   #begin(): Memtable {
     return new Memtable(this.#nextNumber++, this.#monotonicMs())
+  }
+
+  /** A flush may still read these rows, so they are left to the garbage collector. */
+  #dropRows(memtable: Memtable, key: string): void {
+    const rows = memtable.tables.get(key)
+    memtable.drop(key)
+    if (rows instanceof MemtableTable) this.#pins.retire(rows, rows.unused.resolve)
   }
 
   #retire(rows: TableContent): void {

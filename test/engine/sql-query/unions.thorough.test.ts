@@ -67,3 +67,12 @@ test.each([
 ])('%s is read as it is written', async (text, rows) => {
   expect(await askSql(db.engine, text)).toEqual(rows)
 })
+
+test.each([1, 4])('new rows in memory follow those of a large file, with %i threads', async (duckdbThreads) => {
+  db = await db.reopen({ hasHousekeeping: false, duckdbThreads })
+  const name = `fresh${duckdbThreads}`
+  await db.write(linesOf(ROW_COUNT, (i) => `${name},host=h${i % 10}`))
+  await db.engine.flush()
+  await db.write(Array.from({ length: 256 }, (_, i) => `${name},host=h${i} v=1 ${3 * WEEK_NS}`).join('\n'))
+  expect(await countRows(`SELECT * FROM ${name}`)).toBe(ROW_COUNT + 256)
+})

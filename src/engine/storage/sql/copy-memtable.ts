@@ -1,4 +1,7 @@
-/** Copies the rows and fields of a memtable part that one statement needs into its SQL process, in the order of their arrival. */
+/**
+ * Copies the fields of a memtable part that a statement needs into its SQL process, in the order of the rows' arrival. The process keeps a
+ * copy of all rows until their flush, so that the next statement appends only new ones. A statement that needs few rows copies those instead.
+ */
 
 import type { Column } from '../../domain/columns/column.js'
 import { missingColumn } from '../../domain/columns/empty-column.js'
@@ -12,8 +15,8 @@ import type { ColumnChunk } from '../../duckdb/column-reader.js'
 import { type MemtableTable, NOTHING_HIDDEN } from '../../memtable/memtable-table.js'
 import type { SeriesTable } from '../../metadata/series/series-table.js'
 import type { SqlLease } from '../../sql-process/sql-lease.js'
-import { findMemtableRows } from '../blocks/read-memtable-series.js'
-import { type MemtableSource, spanOf } from '../source-set.js'
+import { findMemtableRows, mayReach } from '../blocks/read-memtable-series.js'
+import { estimateRows, type MemtableSource, spanOf } from '../source-set.js'
 import type { RelationField } from './compile-field.js'
 
 /** The columns with which each copy of rows begins. */
@@ -23,6 +26,12 @@ export const KEY_COLUMNS = [
 ] as const
 
 const SERIES_PER_STEP = 256
+/** For a kept table, a statement copies at most so many times the rows that it needs. */
+const KEEPING_FACTOR_MAX = 8
+/** Creating and dropping a table takes as long as copying so many rows. */
+const TABLE_COST_ROWS = 16_384
+/** DuckDB allocates the values of a column in blocks of this size. */
+const BLOCK_BYTES = 2 ** 18
 
 interface CopyRequest {
   readonly lease: SqlLease
@@ -34,9 +43,9 @@ interface CopyRequest {
 export interface MemtableCopy {
   /** Has the columns `_series`, `time`, `c0`, `c1`, … */
   readonly table: string
-  /** Describes the table: it has only the copied fields, and no hidden rows. */
+  /** Describes the table: it has only the copied fields. Only a kept one has hidden rows. */
   readonly source: MemtableSource
-  /** Includes each series that has rows there. */
+  /** Includes each needed series that has rows in the range. */
   readonly series: readonly number[]
 }
 
@@ -46,11 +55,11 @@ export async function copyMemtable(
   seriesTable: SeriesTable,
   pause: () => Promise<void>,
 ): Promise<MemtableCopy> {
-  const { rows } = source
+  const { rows, rowCount } = source
+  const { lease, range, series: wanted } = request
   const names = new Set(request.fields.map(({ name }) => name))
   const copied = [...source.fields.entries()].filter(([, field]) => isStampField(field) || names.has(field.name))
-  const { isWanted, series } = await finishWith(markRows(source, request, seriesTable), pause)
-  async function* readChunks(): AsyncGenerator<ColumnChunk> {
+  async function* readChunks(isWanted: Uint8Array): AsyncGenerator<ColumnChunk> {
     for (let row = isWanted.indexOf(1); row >= 0; row = isWanted.indexOf(1, row)) {
       const list = new RowList(rows.shapes)
       const [ids, times] = [new BigUint64Array(VECTOR_ROWS), new BigInt64Array(VECTOR_ROWS)]
@@ -67,7 +76,23 @@ export async function copyMemtable(
   }
   const fields = copied.map(([, field]) => field)
   const columns = [...KEY_COLUMNS, ...fields.map(({ type }, i) => ({ name: `c${i}`, type }))]
-  const table = await request.lease.createTable(columns, readChunks())
+  const textBytes = fields.some(({ type }) => type === 'string') ? 4 * rows.wordCount : 0
+  const growing = {
+    unused: rows.unused.promise,
+    key: copied.map(([i]) => i).join(),
+    columns,
+    rowCount,
+    byteCount: columns.length * (8 * rowCount + BLOCK_BYTES) + textBytes,
+    readFrom: (row: number) => readChunks(new Uint8Array(rowCount).fill(1, row)),
+  }
+  const neededCount = estimateRows([source], range) * Math.min(1, (wanted?.length ?? rowCount) / rows.seriesCount)
+  const kept = await lease.keepTable(growing, KEEPING_FACTOR_MAX * neededCount + TABLE_COST_ROWS)
+  if (kept !== null) {
+    const series = wanted?.filter((each) => mayReach(rows, each, range.startNs)) ?? rows.seriesReaching(range.startNs)
+    return { table: kept, series: Array.from(series), source: { ...source, fields } }
+  }
+  const { isWanted, series } = await finishWith(markRows(source, request, seriesTable), pause)
+  const table = await lease.createTable(columns, readChunks(isWanted))
   return { table, series, source: { ...source, fields, hidden: NOTHING_HIDDEN } }
 }
 
