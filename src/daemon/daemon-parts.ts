@@ -1,5 +1,5 @@
 /**
- * Loads the engine and the HTTP server only when they are needed: loading DuckDB alone takes longer than `--version`.
+ * Loads the engine and the HTTP server only when they are needed: loading them takes longer than `--version`.
  */
 
 import type { DaemonParts } from './run-daemon.js'

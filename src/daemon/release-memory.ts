@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { getHeapStatistics } from 'node:v8'
-import { collectGarbage, trimAllocators } from '../engine/index.js'
+import { collectGarbage, trimAllocator } from '../engine/index.js'
 
 /** Longer than the writer threads wait for work. */
 const LOOK_MS = 15_000
@@ -50,7 +50,7 @@ export function releaseUnusedMemory(): () => Promise<void> {
       await releaseMemory()
       released = trimmed = readUse()
     } else if (isTrimDue(readUse(), trimmed)) {
-      await trimAllocators()
+      trimAllocator()
       trimmed = readUse()
     }
     before = readUse()
@@ -83,7 +83,7 @@ export function releaseNearLimit(limitBytes: number): void {
 export async function releaseMemory(heapBytesMax = HEAP_BYTES_MAX): Promise<void> {
   if (getHeapStatistics().used_heap_size <= heapBytesMax) collectGarbage()
   await sleep(SWEEP_MS)
-  await trimAllocators()
+  trimAllocator()
 }
 
 function readUse(): ProcessUse {

@@ -148,7 +148,7 @@ async function serve(
   log.info('opening', { version, dataDir, pid: process.pid, node: process.version })
   const startedMs = performance.now()
   paceGarbage(values['memory.limit'])
-  // The mask also applies to files that LevelDB and DuckDB write.
+  // The mask also applies to files that LevelDB and the SQL process write.
   process.umask(0o777 & ~(await makePrivateDirectory(dataDir)).directory)
   const faults = openFaults(values, options, log)
   const cluster = await makeClusterNode(values, version, log)

@@ -77,12 +77,12 @@ export { Ending } from './domain/work/ending.js'
 export { MemoryBudget } from './domain/work/memory-budget.js'
 export { SharedRounds } from './domain/work/shared-rounds.js'
 export { POOL_SHARES } from './domain/work/thread-pool.js'
+export { trimAllocator } from './domain/work/trim-allocator.js'
 export { zoneOffsetOf } from './domain/zone-offset.js'
 export { createDuckdb, duckdbLibrary } from './duckdb/duckdb-library.js'
 export { literalPath, readParquetSql } from './duckdb/literal-path.js'
 export { quoteIdentifier, quoteString } from './duckdb/quote-sql.js'
 export { SQL_TYPE } from './duckdb/sql-type.js'
-export { trimAllocators } from './duckdb/trim-allocators.js'
 export type {
   ContinuousQueryRunner,
   Damages,

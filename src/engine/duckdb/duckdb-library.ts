@@ -20,10 +20,6 @@ export function duckdbLibrary(): typeof import('@duckdb/node-api') {
   return library
 }
 
-export function isDuckdbLoaded(): boolean {
-  return library !== undefined
-}
-
 /** Creates an instance in memory. `threads` alone would leave it a second pool for reads, with four threads for each core. */
 export function createDuckdb(threadCount: number, settings: Record<string, string> = {}): Promise<DuckDBInstance> {
   const threads = String(threadCount)
