@@ -35,12 +35,11 @@ export const IN_FILE_ORDER = {
   fewLookups: 0,
   fewEndLookups: 0,
   rowsPerLookupMin: Number.POSITIVE_INFINITY,
-  locatedPlacesMax: 0,
   sparseFieldsMin: Number.POSITIVE_INFINITY,
 }
 
 /** Limits with which storage only returns rows, in file order. The operators then give a second opinion on each function. */
-export const BY_OPERATORS = { ...IN_FILE_ORDER, fewRows: Number.POSITIVE_INFINITY, searchedValuesMax: -1 }
+export const BY_OPERATORS = { ...IN_FILE_ORDER, kernelGroupTotalsMax: 0, searchedValuesMax: -1 }
 
 /** Limits with which a read in file order has only a few rows or totals at a time. */
 export const IN_PARTS = { partBytesMin: 0, partBytesMax: 2048 }

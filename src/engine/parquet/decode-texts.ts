@@ -15,6 +15,10 @@ const LENGTH_BYTES = 4
 /** Strings that so many rows share on average are made at once. */
 const SHARING_ROWS_MIN = 4
 
+/** Short strings are mostly states that repeat. Finding one in this direct-mapped cache is several times as fast as decoding it. */
+const RECENT_BYTES_MAX = 8
+const recentTexts = new Array<string>(256).fill('')
+
 export interface TextColumn {
   readonly type: 'string'
   /** '' where a value is missing. */
@@ -48,7 +52,22 @@ export class PackedTexts {
   }
 
   at(row: number): string {
-    return this.#bytes.toString('utf8', this.#bounds[2 * row], this.#bounds[2 * row + 1])
+    const [bytes, start, end] = [this.#bytes, this.#bounds[2 * row], this.#bounds[2 * row + 1]]
+    if (end - start > RECENT_BYTES_MAX) return bytes.toString('utf8', start, end)
+    let slot = 0
+    for (let at = start; at < end; at++) slot = (31 * slot + bytes[at]) % recentTexts.length
+    const recent = recentTexts[slot]
+    let at = recent.length === end - start ? start : end + 1
+    while (at < end && bytes[at] < 0x80 && bytes[at] === recent.charCodeAt(at - start)) at++
+    return at === end ? recent : (recentTexts[slot] = bytes.toString('utf8', start, end))
+  }
+
+  /** Compares without making a string. */
+  equals(row: number, text: Uint8Array): boolean {
+    const start = this.#bounds[2 * row]
+    if (this.#bounds[2 * row + 1] - start !== text.length) return false
+    for (let i = text.length - 1; i >= 0; i--) if (this.#bytes[start + i] !== text[i]) return false
+    return true
   }
 }
 

@@ -224,7 +224,7 @@ export class EngineState extends EngineMetadata implements FileState {
         safety: this.safety,
         seriesTableOf: (database) => this.runtime(database).seriesTable,
         seriesCountOf: (database, measurement) => this.runtime(database).seriesIndex.seriesCount(measurement),
-        watchSeries: ({ database, measurement }) => this.runtime(database).seriesIndex.watchSeries(measurement),
+        ordinalsOf: ({ database, measurement }) => this.runtime(database).seriesIndex.ordinalsOf(measurement),
         sharingLimits: () => this.layout.sharingLimits,
         folderLayout: () => this.layout.folders,
         tagKeysOf: ({ database, measurement }) => this.runtimes.get(database)?.seriesIndex.tagKeys(measurement) ?? [],

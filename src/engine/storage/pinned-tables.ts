@@ -2,13 +2,11 @@
 
 import { type TableName, tableKey } from '../domain/table-name.js'
 import type { TimeRange } from '../domain/time-range.js'
-import type { CoversSeries } from '../metadata/tag-index/series-index.js'
 import { type SourceSet, selectSources } from './source-set.js'
 
 interface PinnedTable {
   readonly range: TimeRange
   readonly set: SourceSet
-  readonly coversSeries: CoversSeries
   release(): void
 }
 
@@ -25,11 +23,6 @@ export class PinnedTables {
     const table = this.#tables.get(tableKey(name))
     if (table === undefined || range.startNs < table.range.startNs || range.endNs > table.range.endNs) return null
     return selectSources(table.set.sources, range)
-  }
-
-  /** It has watched the table's series since they were pinned. */
-  coversSeriesOf(name: TableName): CoversSeries | undefined {
-    return this.#tables.get(tableKey(name))?.coversSeries
   }
 
   /** Idempotent. */

@@ -11,7 +11,6 @@ import type { TableShard } from '../domain/table-shard.js'
 import type { TimeRange } from '../domain/time-range.js'
 import type { MemoryBudget } from '../domain/work/memory-budget.js'
 import type { SeriesTable } from '../metadata/series/series-table.js'
-import type { CoversSeries } from '../metadata/tag-index/series-index.js'
 import type { Compression } from '../parquet/compression.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { FileReader } from './blocks/file-reader.js'
@@ -43,8 +42,7 @@ export interface StorageOptions {
   readonly seriesTableOf: (database: string) => SeriesTable
   /** Counts the series of a measurement in all policies. */
   readonly seriesCountOf: (database: string, measurement: string) => number
-  /** See `SeriesIndex.watchSeries`. */
-  readonly watchSeries: (table: TableName) => CoversSeries
+  readonly ordinalsOf: (table: TableName) => Uint32Array
   /** Returns them in ascending order. */
   readonly shardGroupsOf: (database: string, retentionPolicy: string) => readonly TimeRange[]
   /** Null while each table gets files of its own. */

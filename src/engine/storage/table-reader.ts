@@ -14,7 +14,6 @@ import { type TableName, tableKey } from '../domain/table-name.js'
 import { ALL_TIME, type TimeRange } from '../domain/time-range.js'
 import type { EndSignal } from '../domain/work/ending.js'
 import { finishWith } from '../domain/work/steps.js'
-import type { CoversSeries } from '../metadata/tag-index/series-index.js'
 import { rowGroupRowsOf } from '../parquet/encode/row-group-size.js'
 import type { TableFacts } from '../query/catalog.js'
 import { isListed, listBuckets, startsCovering } from '../query/operators/list-buckets.js'
@@ -35,7 +34,6 @@ import { aggregateEnds } from './blocks/aggregate-ends.js'
 import { aggregateInKernel } from './blocks/aggregate-in-kernel.js'
 import { findDisorder } from './blocks/find-disorder.js'
 import { findPresent, hasEndIn } from './blocks/find-present.js'
-import { locateSeries } from './blocks/locate-series.js'
 import type { BlockContext } from './blocks/lookup-batch.js'
 import { scanBlocks, scanFirstRows } from './blocks/scan-blocks.js'
 import { scanPeaks } from './blocks/scan-peaks.js'
@@ -60,7 +58,6 @@ import {
   mayFitInSpans,
   needsEstimate,
   needsFooters,
-  needsPlaces,
   planAggregate,
   planCaching,
   planScan,
@@ -113,8 +110,7 @@ export class TableReader implements Scanner {
     const pinned = new PinnedTables()
     return {
       scanner: new TableReader(this.#parts, pinned),
-      pin: (table, range) =>
-        pinned.add(table, { range, coversSeries: this.#watchSeries(table), ...this.#open(table, range) }),
+      pin: (table, range) => pinned.add(table, { range, ...this.#open(table, range) }),
       release: () => pinned.release(),
     }
   }
@@ -182,7 +178,9 @@ export class TableReader implements Scanner {
   /** Leaves cold files to a scan, which fetches them together. */
   findPresent(request: PresenceRequest, signal: EndSignal): Promise<boolean> {
     const { table, range, series, found } = request
-    const isOnlySeries = series.length === 1 && this.#seriesCountOf(request) === 1 && this.#watchSeries(table)([series])
+    // Pinned sources may have series that the index has lost since.
+    const hasOneSeries = series.length === 1 && this.#pinned === null && this.#seriesCountOf(request) === 1
+    const isOnlySeries = hasOneSeries && this.#parts.options.ordinalsOf(table)[0] === series[0]
     return this.#withSources(table, range, async ({ sources }) => {
       // All rows belong to the only series, so no file needs to be read.
       if (isOnlySeries && sources.some((each) => hasEndIn(each, range))) {
@@ -401,7 +399,6 @@ export class TableReader implements Scanner {
       boughtShareMax: options.readLimits.boughtShareMax,
       heldBytes: this.#heldBytes,
       pause: this.#pauseOf(signal),
-      places: null,
     }
   }
 
@@ -435,9 +432,9 @@ export class TableReader implements Scanner {
   }
 
   async #scan(request: ScanRequest, read: OpenRead): Promise<AsyncIterable<GroupRows>> {
-    const { set, signal } = read
+    const { set, context, signal } = read
     const { queryMemory } = this.#parts.options
-    const { plan, context } = await this.#plan(request, read, planScan)
+    const plan = await this.#plan(request, read, planScan)
     switch (plan.kind) {
       case 'first-rows':
         return scanFirstRows(context, set, request)
@@ -455,9 +452,9 @@ export class TableReader implements Scanner {
     read: OpenRead,
     known: KnownFacts,
   ): Promise<AsyncIterable<GroupAggregates>> {
-    const { set, signal } = read
+    const { set, context, signal } = read
     const memory = this.#parts.options.queryMemory.of(signal)
-    const { plan, context } = await this.#plan(request, read, planAggregate, known)
+    const plan = await this.#plan(request, read, planAggregate, known)
     switch (plan.kind) {
       case 'sparse':
         return aggregateSparse(context, set, request, plan, memory)
@@ -475,26 +472,25 @@ export class TableReader implements Scanner {
     { set, groups, context, signal, onPlan }: OpenRead,
     planRead: (request: R, facts: ReadFacts, limits: ReadLimits) => P,
     known: KnownFacts = {},
-  ): Promise<{ plan: P; context: BlockContext }> {
+  ): Promise<P> {
     const { readLimits } = this.#parts.options
     const facts = { ...known, ...this.#factsOf(request, set, groups) }
     let plan = planRead(request, facts, readLimits)
     const { cold } = this.#parts.files
     const files = cold === null ? [] : coldFilesOf(set)
-    const isLocating = needsPlaces(plan, facts, readLimits)
     // The other plans open only the files that they reach.
-    const isFetching = files.length > 0 && (isLocating || needsFooters(plan) || plan.kind === 'sparse')
-    if (isFetching && !(await fetchAhead(context, { cold: cold!, files, request, isLocating, signal }))) {
+    const isFetching = files.length > 0 && (needsFooters(plan) || plan.kind === 'sparse')
+    if (isFetching && !(await fetchAhead(context, { cold: cold!, files, request, signal }))) {
       plan = planRead(request, { ...facts, isFetchTooLarge: true }, readLimits)
-    } else if (isLocating) context = { ...context, places: await locateSeries(context, set, request) }
+    }
     if (needsEstimate(request, plan, facts)) {
       const blocks = await estimateBlocks(context, set, request)
       plan = planRead(request, { ...facts, memory: this.#memoryFacts(), blocks }, readLimits)
     }
-    if (mayFitInSpans(request, plan, facts) && context.places === null)
+    if (mayFitInSpans(request, plan, facts))
       plan = ((await this.#planInSpans(request, set, facts, context)) as P | null) ?? plan
     onPlan?.({ table: request.table, kind: plan.kind, reason: plan.reason })
-    return { plan, context }
+    return plan
   }
 
   #planInSpans(
@@ -532,11 +528,6 @@ export class TableReader implements Scanner {
 
   #seriesCountOf({ table }: Pick<ScanRequest, 'table'>): number {
     return this.#parts.options.seriesCountOf(table.database, table.measurement)
-  }
-
-  /** Call it without a pause after `#open`, so that it knows of all series in those sources. */
-  #watchSeries(table: TableName): CoversSeries {
-    return this.#pinned?.coversSeriesOf(table) ?? this.#parts.options.watchSeries(table)
   }
 
   /** Returns pinned sources with the paths at which DuckDB can read them. */

@@ -11,6 +11,7 @@ const LIMITS = {
   kernel: { fewRows: 0 },
   'file order': IN_FILE_ORDER,
   'file order in parts': { ...IN_FILE_ORDER, ...IN_PARTS },
+  'sorted file order': { ...IN_FILE_ORDER, fewRows: Number.POSITIVE_INFINITY },
   'operators in parts': { ...BY_OPERATORS, ...IN_PARTS },
 }
 /** Counting the points needs rows. */

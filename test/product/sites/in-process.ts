@@ -32,7 +32,7 @@ import type { Place, Site, SiteClock, World } from './site.js'
 const READ_LIMITS = [
   {},
   IN_FILE_ORDER,
-  { locatedSeriesMin: 0, locatedShareMin: 0, ...IN_SPANS },
+  { walkedSeriesMin: 0, ...IN_SPANS },
   { sparseFieldsMin: 0, sparseDensityMax: 1 },
   { fewRows: 0, ...IN_SPANS },
   { ...BY_OPERATORS, ...IN_PARTS },

@@ -19,7 +19,7 @@ import { type Nodes, Twin, type World } from './twin.js'
 export const TUNINGS = {
   default: {},
   fileOrder: IN_FILE_ORDER,
-  located: { locatedSeriesMin: 0, locatedShareMin: 0, ...IN_SPANS, ...BY_PAGES },
+  short: { walkedSeriesMin: 0, ...IN_SPANS, ...BY_PAGES },
   sparse: { sparseFieldsMin: 0, sparseDensityMax: 1 },
   spans: { fewRows: 0, ...IN_SPANS },
 }

@@ -10,7 +10,7 @@ import { totals } from './run-tag-history.js'
 import { takenPlans, type World } from './twin.js'
 
 const TIMEOUT = { timeout: scaleTimeout(300_000) }
-const NAMES = ['default', 'fileOrder', 'located', 'sparse', 'spans'] as const
+const NAMES = ['default', 'fileOrder', 'short', 'sparse', 'spans'] as const
 const BATCHES = chunk(seedsFrom(0, repetitions({ short: 20, long: 500 })), repetitions({ short: 4, long: 25 }))
 
 test.for(BATCHES.map((seeds, i) => ({ seeds, first: seeds[0], tuning: NAMES[i % NAMES.length] })))(

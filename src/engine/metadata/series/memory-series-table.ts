@@ -130,10 +130,25 @@ export class MemorySeriesTable implements SeriesTable {
 
   findId(id: bigint): number {
     ASKED_ID[0] = id
-    return this.findHalves(ASKED_HALVES[0], ASKED_HALVES[1])
+    return this.#findHalves(ASKED_HALVES[0], ASKED_HALVES[1])
   }
 
-  findHalves(low: number, high: number): number {
+  /** The first two loops have no branch that waits for memory, so the processor overlaps their cache misses. */
+  findIds(ids: BigUint64Array, indexes: readonly number[]): Int32Array {
+    const [slots, known, count] = [this.#slots, this.#keys.idHalves(), indexes.length]
+    const asked = new Uint32Array(ids.buffer, ids.byteOffset, 2 * ids.length)
+    const [ordinals, differences] = [new Int32Array(count), new Int32Array(count)]
+    for (let i = 0; i < count; i++) ordinals[i] = slots[asked[2 * indexes[i]] & (slots.length - 1)] - 1
+    for (let i = 0; i < count; i++) {
+      const [at, own] = [2 * Math.max(0, ordinals[i]), 2 * indexes[i]]
+      differences[i] = (known[at] ^ asked[own]) | (known[at + 1] ^ asked[own + 1])
+    }
+    for (let i = 0; i < count; i++)
+      if (differences[i] !== 0) ordinals[i] = this.#findHalves(asked[2 * indexes[i]], asked[2 * indexes[i] + 1])
+    return ordinals
+  }
+
+  #findHalves(low: number, high: number): number {
     const [slots, halves] = [this.#slots, this.#keys.idHalves()]
     for (let mask = slots.length - 1, slot = low & mask; ; slot = (slot + 1) & mask) {
       const ordinal = slots[slot] - 1

@@ -29,6 +29,6 @@ export interface SeriesTable {
   ordinalOfId(id: bigint): number
   /** As `ordinalOfId`, but does not keep the series. For a caller that holds it already, or uses the answer without a pause. */
   findId(id: bigint): number
-  /** As `findId`, for the unsigned halves of an id. */
-  findHalves(low: number, high: number): number
+  /** As `findId`, for the ids at these indexes. It is several times as fast for each, and creates no bigint. */
+  findIds(ids: BigUint64Array, indexes: readonly number[]): Int32Array
 }

@@ -61,11 +61,6 @@ export class NarrowedIndex implements SeriesIndex {
     return this.#with(measurement).seriesCount(measurement)
   }
 
-  /** The stored rows may always have further series. */
-  watchSeries() {
-    return () => false
-  }
-
   tagKeys(measurement: string) {
     return this.#with(measurement).tagKeys(measurement)
   }

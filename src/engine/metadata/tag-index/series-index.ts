@@ -10,8 +10,6 @@ import type { Expr } from '../../influxql/ast.js'
 /** Called just before series leave the index. The returned function says of each series whether it stays after all. */
 export type Keepers = () => (ordinal: number) => boolean
 
-export type CoversSeries = (lists: readonly Uint32Array[]) => boolean
-
 /** Whether a name is a field of the current measurement. */
 export type IsField = (name: string) => boolean
 
@@ -44,8 +42,6 @@ export interface SeriesIndex {
   /** Ordinals of the series that have this value of the tag, in any order. */
   ordinalsWith(measurement: string, key: string, value: string): Uint32Array
   seriesCount(measurement: string): number
-  /** Returns a function that tells whether its lists have each series that the measurement has had since this call. It may err towards no. */
-  watchSeries(measurement: string): CoversSeries
   /** Sorted bytewise. */
   tagKeys(measurement: string): readonly string[]
   tagValues(measurement: string, key: string): Steps<readonly string[]>

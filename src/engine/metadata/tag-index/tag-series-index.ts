@@ -16,7 +16,7 @@ import type { SeriesTable } from '../series/series-table.js'
 import { foldCondition, tagNamesIn } from './fold-condition.js'
 import { type MatchedPart, matchSeries, testRegexes } from './match-series.js'
 import { MeasurementSeries } from './measurement-series.js'
-import type { CoversSeries, IsField, Keepers, SeriesIndex, SeriesSelection } from './series-index.js'
+import type { IsField, Keepers, SeriesIndex, SeriesSelection } from './series-index.js'
 import { isMarked, marksOf } from './series-marks.js'
 import { ALL_SERIES, complementOf, isAll, NO_SERIES, type SeriesSet, setOf, union } from './series-set.js'
 import type { TagPostings } from './tag-postings.js'
@@ -45,8 +45,6 @@ export class TagSeriesIndex implements SeriesIndex {
   /** By ordinal: 1 + its local number within the measurement; 0 = not in the index. */
   #locals: Uint32Array
   #count = 0
-  /** How often series have left. */
-  #removalCount = 0
 
   /** Ordinals below `ordinalCount` make no array grow. */
   constructor(table: SeriesTable, ordinalCount = 64) {
@@ -88,7 +86,6 @@ export class TagSeriesIndex implements SeriesIndex {
     for (const ordinal of series.remainingOrdinals()) this.#locals[ordinal] = 0
     this.#count -= series.remainingCount
     series.countIn(this.footprint, -1)
-    this.#removalCount++
     this.#measurements.delete(measurement)
     this.#names.remove(measurement)
   }
@@ -128,7 +125,6 @@ export class TagSeriesIndex implements SeriesIndex {
   #markRemoved(series: MeasurementSeries, leaving: Uint32Array, isKept: (ordinal: number) => boolean): Uint32Array {
     const removed = keepNumbers(Uint32Array.from(new Set(leaving)), (ordinal) => !isKept(ordinal))
     series.countIn(this.footprint, -1)
-    this.#removalCount++
     series.remove(removed.map((ordinal) => this.#locals[ordinal] - 1).sort())
     series.countIn(this.footprint, 1)
     for (const ordinal of removed) this.#locals[ordinal] = 0
@@ -149,7 +145,6 @@ export class TagSeriesIndex implements SeriesIndex {
     if (removed.length < leaving.length) {
       for (const ordinal of leaving) if (this.has(ordinal)) remaining.add(ordinal, this.#table.keyOf(ordinal))
     }
-    this.#removalCount++
     if (remaining.count === 0) this.removeMeasurement(series.name)
     else {
       this.#measurements.set(series.name, remaining)
@@ -180,17 +175,6 @@ export class TagSeriesIndex implements SeriesIndex {
 
   seriesCount(measurement: string): number {
     return this.#measurements.get(measurement)?.remainingCount ?? 0
-  }
-
-  watchSeries(measurement: string): CoversSeries {
-    const removalCount = this.#removalCount
-    return (lists) => {
-      const series = this.#measurements.get(measurement)
-      if (series === undefined || this.#removalCount !== removalCount) return false
-      const isListed = new Uint8Array(series.count + 1)
-      for (const list of lists) for (const ordinal of list) isListed[this.#locals[ordinal]] = 1
-      return series.list(ALL_SERIES).every((local) => isListed[local + 1] === 1)
-    }
   }
 
   tagKeys(measurement: string): readonly string[] {

@@ -13,6 +13,8 @@ export function groupTotalsBytes(bucketCount: number, callCount: number): number
 }
 
 export class CellTotals {
+  /** By group, 1 if any row has touched it. */
+  readonly hasRows: Uint8Array
   readonly #bucketCount: number
   readonly #groupWords: number
   readonly #words: Int32Array
@@ -22,6 +24,7 @@ export class CellTotals {
   #touched: number[] = []
 
   constructor(groupCount: number, bucketCount: number, callCount: number) {
+    this.hasRows = new Uint8Array(groupCount)
     this.#bucketCount = bucketCount
     this.#groupWords = bucketCount * callCount * TOTAL_WORDS
     this.#words = new Int32Array(groupCount * this.#groupWords)
@@ -33,9 +36,10 @@ export class CellTotals {
     const [slots, bucketCount, cells] = [this.#slots, this.#bucketCount, [] as number[]]
     for (let at = 0; at < runs.length; at += 2) runs[at] = (slots[runs[at]] ||= cells.push(runs[at])) - 1
     for (let i = 0; i < cells.length; i++) {
-      const bucket = cells[i] % bucketCount
+      const group = (cells[i] / bucketCount) | 0
       slots[cells[i]] = 0
-      cells[i] = ((cells[i] - bucket) / bucketCount) * this.#groupWords + bucket * TOTAL_WORDS
+      this.hasRows[group] = 1
+      cells[i] = group * this.#groupWords + (cells[i] - group * bucketCount) * TOTAL_WORDS
     }
     this.#touched = cells
   }

@@ -5,15 +5,14 @@ import { emptyValues } from '../../domain/columns/empty-column.js'
 import { PackedTexts } from '../../parquet/decode-texts.js'
 import { betterOf, type Candidate } from '../../query/operators/choose-row.js'
 import type { AggregateCall, AggregateRequest, GroupAggregates, ScanField } from '../../query/scan.js'
-import { weighStrings } from '../plan/estimate-blocks.js'
-import { rowCountOf, type SourceSet } from '../source-set.js'
+import type { SourceSet } from '../source-set.js'
 import { timeReader } from './block-times.js'
 import { countSeries } from './choose-pages.js'
 import { type BlockColumn, castRows, expandColumn } from './compact-column.js'
 import { EndReader } from './end-reader.js'
 import type { BlockContext } from './lookup-batch.js'
 import type { RowSlice } from './row-slice.js'
-import { type GroupMember, listMembers, SeriesReader } from './series-reader.js'
+import { type GroupMember, listMembers } from './series-reader.js'
 
 interface CallSearch {
   readonly call: AggregateCall
@@ -60,32 +59,20 @@ async function search(
   const fields = searches.map(({ call }) => request.fields[call.field])
   const isDescending = name === 'last'
   const scan = { table, groups, range, fields, outputFieldCount: fields.length, isDescending, rowLimitPerGroup: 1 }
-  const isByPlaces = context.places !== null && (await canHoldStrings(context, set, fields))
-  const reader = new (isByPlaces ? SeriesReader : EndReader)(context, set, scan)
+  const reader = new EndReader(context, set, scan)
   const left = searches.map((): GroupMember[] => [])
-  for await (const batch of reader.read(lacking ?? listMembers(scan, [range], context.places))) {
+  for await (const batch of reader.read(lacking ?? listMembers(scan, [range]))) {
     for (const [i, { chosen }] of searches.entries()) {
       const isBetter = betterOf(name, fields[i])
       for (const member of batch) {
         const [found, best] = [endOf(member.slices, i, fields[i], isDescending), chosen[member.group]]
         if (found !== null && (best === undefined || isBetter(found, best))) chosen[member.group] = found
-        if (found === null && member.slices.length > 0 && !isByPlaces && searches.length > 1)
-          left[i].push({ ...member, slices: [] })
+        if (found === null && member.slices.length > 0 && searches.length > 1) left[i].push({ ...member, slices: [] })
       }
     }
   }
   for (const [i, members] of left.entries())
     if (members.length > 0) await search(context, set, request, [searches[i]], members)
-}
-
-/** Places are read in the order of the groups. So a block that the read cannot hold would be decoded for each series. */
-async function canHoldStrings(
-  { reader, heldBytes }: BlockContext,
-  set: SourceSet,
-  fields: readonly ScanField[],
-): Promise<boolean> {
-  const rowCount = set.sources.reduce((sum, source) => sum + rowCountOf(source), 0)
-  return (await weighStrings(reader, set, fields)) * rowCount <= heldBytes / 2
 }
 
 /** Returns the first or last value. */

@@ -5,6 +5,7 @@
 
 import type { QueryMemory } from '../../domain/work/memory-budget.js'
 import { finishWith, type Steps } from '../../domain/work/steps.js'
+import { groupTotalsBytes } from '../../query/operators/cell-totals.js'
 import type { AggregateRequest, GroupAggregates } from '../../query/scan.js'
 import type { KernelPlan } from '../plan/plan-read.js'
 import type { SourceSet } from '../source-set.js'
@@ -41,13 +42,13 @@ export async function* aggregateInKernel(
     values: fields.map(({ type }, field) => (needsValues(field) ? null : type)),
   })
   const share = memory.open()
-  let usedBytes = 0
+  let usedBytes = groupTotalsBytes(buckets.count, calls.length)
   const takeMemory = (byteCount: number) => share.hold(Math.max(reservedBytes, (usedBytes += byteCount)))
   const folder = new GroupFolder(request, buckets, takeMemory)
   const masker = new RowMasker(fields)
   const memberCountMax = Math.ceil(RESULT_VALUES_MAX / (buckets.count * calls.length))
   try {
-    share.take(reservedBytes)
+    takeMemory(0)
     for await (const batch of reader.readGroups()) {
       if (hasFilter) await finishWith(addMasks(batch, masker), context.pause)
       for (let from = 0; from < batch.length; await context.pause()) {

@@ -125,7 +125,7 @@ export class EndReader {
       const lookups: Lookup[] = []
       do {
         const { id, blocks, room } = queue[next + lookups.length]
-        lookups.push(this.#lookups.add(file, (isDescending ? blocks.pop() : blocks.shift())!, id, range, room, null))
+        lookups.push(this.#lookups.add(file, (isDescending ? blocks.pop() : blocks.shift())!, id, range, room))
       } while (next + lookups.length < queue.length && !this.#lookups.isFull)
       await this.#lookups.run()
       for (const { slices, room } of lookups) {

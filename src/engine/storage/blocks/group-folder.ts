@@ -3,8 +3,7 @@
  * The kernel keeps a total for most calls. For the others it only counts the values, and a collector keeps what they need.
  */
 
-import type { Column } from '../../domain/columns/column.js'
-import type { Steps } from '../../domain/work/steps.js'
+import type { Pieces, Steps } from '../../domain/work/steps.js'
 import {
   BucketFold,
   type Buckets,
@@ -16,11 +15,11 @@ import type { CellTotals } from '../../query/operators/cell-totals.js'
 import { sliceValidity } from '../../query/operators/column-slice.js'
 import type { AggregateRequest, GroupAggregates } from '../../query/scan.js'
 import { placeTimes, runOf } from './block-times.js'
-import { ChosenTexts } from './chosen-texts.js'
 import { type BlockColumn, castRows } from './compact-column.js'
 import { GatheredValues, type NumberType, type TakeMemory, withoutEmptyBuckets } from './gathered-values.js'
 import type { RowSlice } from './row-slice.js'
 import type { GroupMember } from './series-reader.js'
+import { ChosenTexts, DistinctTexts, type TextCollector } from './text-collectors.js'
 
 /** Shorter runs of equal steps are faster when their times are written out. */
 const RUN_ROWS_MIN = 128
@@ -32,8 +31,8 @@ export class GroupFolder {
   /** For each field that a call gathers. `calls` has indexes into the request's. */
   readonly #gathered: { readonly field: number; readonly calls: readonly number[]; readonly values: GatheredValues }[] =
     []
-  /** For each `first` or `last` of strings. */
-  readonly #chosen: { readonly call: number; readonly texts: ChosenTexts }[] = []
+  /** For each call that needs the values of strings. */
+  readonly #ofTexts: { readonly call: number; readonly texts: TextCollector }[] = []
 
   /** `groupCount` is the number of groups that are open at once. */
   constructor(request: AggregateRequest, buckets: Buckets, takeMemory: TakeMemory, groupCount = 1) {
@@ -42,12 +41,21 @@ export class GroupFolder {
     const folded = calls.map(({ function: name, field }, call): FoldedCall => {
       const { type } = fields[field]
       if (isFolded({ function: name, type })) return { function: name, type, needsTime: needsTimes }
-      if (name === 'first' || name === 'last') this.#chosen.push({ call, texts: new ChosenTexts(name, takeMemory) })
-      else gathering.push(call)
+      if (type !== 'string') gathering.push(call)
+      else
+        this.#ofTexts.push({
+          call,
+          texts:
+            name === 'first' || name === 'last' ? new ChosenTexts(name, takeMemory) : new DistinctTexts(takeMemory),
+        })
       return { function: 'count', type }
     })
     for (const [field, own] of Map.groupBy(gathering, (call) => calls[call].field)) {
-      const values = new GatheredValues(fields[field].type as NumberType, groupCount * buckets.count, takeMemory)
+      const values = new GatheredValues(
+        fields[field].type === 'boolean' ? 'integer' : (fields[field].type as NumberType),
+        groupCount * buckets.count,
+        takeMemory,
+      )
       this.#gathered.push({ field, calls: own, values })
     }
     this.#request = request
@@ -71,7 +79,7 @@ export class GroupFolder {
       }
       const result = isLast ? this.#take(group) : null
       if (result === null) continue
-      const whole = this.#gathered.length + this.#chosen.length === 0 ? result : yield* this.#complete(result, 0)
+      const whole = this.#hasCollectors ? yield* this.#complete(result, 0) : result
       if (whole !== null) results.push(whole)
     }
     fold.park()
@@ -88,11 +96,20 @@ export class GroupFolder {
     }
   }
 
-  /** Returns the result of a group of `totals`, which has the number `group` in the request. Take them in ascending order. */
-  *takeCells(totals: CellTotals, index: number, group: number): Steps<GroupAggregates | null> {
-    this.#fold.resume(totals.ofGroup(index))
-    const result = this.#take(group)
-    return result && (yield* this.#complete(result, index * this.#bucketCount))
+  /** Returns the results of the groups of `totals`. The first of them has the number `firstGroup` in the request. */
+  *takeCells(totals: CellTotals, firstGroup: number): Pieces<GroupAggregates> {
+    for (let index = totals.hasRows.indexOf(1); index >= 0; index = totals.hasRows.indexOf(1, index + 1)) {
+      this.#fold.resume(totals.ofGroup(index))
+      const result = this.#take(firstGroup + index)
+      yield result && this.#hasCollectors ? yield* this.#complete(result, index * this.#bucketCount) : result
+      if (!this.#fold.isStepDone) continue
+      this.#fold.park()
+      yield null
+    }
+  }
+
+  get #hasCollectors(): boolean {
+    return this.#gathered.length + this.#ofTexts.length > 0
   }
 
   /** The rows are those whose times were set last. */
@@ -103,7 +120,7 @@ export class GroupFolder {
       if (column !== null)
         values.add(fold.gather(fields[field].type, column, column === slice.columns[field] ? from : 0, mask))
     }
-    for (const { call, texts } of this.#chosen) texts.add(slice, calls[call].field, from, mask, fold.runs)
+    for (const { call, texts } of this.#ofTexts) texts.add(slice, calls[call].field, from, mask, fold.runs)
     totals?.touch(fold.runs)
     for (let call = 0; call < calls.length; call++) {
       const { field } = calls[call]
@@ -128,17 +145,14 @@ export class GroupFolder {
   /** Replaces the counts of the calls that have a collector by their results. */
   *#complete(folded: GroupAggregates, firstCell: number): Steps<GroupAggregates | null> {
     const [values, times] = [[...folded.values], [...folded.times]]
-    for (const { call, texts } of this.#chosen) {
-      const chosen = texts.take(firstCell, firstCell + this.#bucketCount, values[call].validity, folded.rowCount)
-      values[call] = { type: 'string', values: chosen.texts, validity: values[call].validity } as Column
-      if (this.#request.needsTimes) times[call] = BigInt64Array.of(chosen.timeNs)
-    }
+    for (const { call, texts } of this.#ofTexts)
+      [values[call], times[call]] = texts.take(firstCell, firstCell + this.#bucketCount, values[call])
     for (const gathered of this.#gathered) {
       const calls = gathered.calls.map((call) => this.#request.calls[call])
       const columns = yield* gathered.values.take(calls, values[gathered.calls[0]].values as BigInt64Array)
       for (const [i, call] of gathered.calls.entries()) values[call] = columns[i]
     }
-    return withoutEmptyBuckets({ ...folded, values, times })
+    return withoutEmptyBuckets({ ...folded, values, times: this.#request.needsTimes ? times : folded.times })
   }
 }
 

@@ -4,27 +4,28 @@
  */
 
 import type { TimeRange } from '../../domain/time-range.js'
+import type { SeriesTable } from '../../metadata/series/series-table.js'
 import { PAGE_ROWS_MIN } from '../../parquet/encode/page-size.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import type { ScanField, ScanRequest } from '../../query/scan.js'
 import type { FileColumn } from '../../registry/column-list.js'
 import type { FileSource } from '../source-set.js'
 import { choosePages, countSeries, type PageDemand } from './choose-pages.js'
-import { type Block, coveredRows } from './file-reader.js'
+import { type Block, coveredRows, type FileReader } from './file-reader.js'
 import { columnFinder } from './find-fields.js'
-import type { SeriesAccess, SeriesPlaces } from './locate-series.js'
 import { type BlockLookups, isLimited, type Lookup, takeRuns, type Unneeded } from './lookup.js'
 import { findSeries } from './series-runs.js'
-import type { RowRun } from './visible-runs.js'
 import { weighRow } from './weigh-row.js'
 
-export interface BlockContext extends SeriesAccess, Pick<PageDemand, 'tableSeriesCount' | 'pagedShareMax'> {
+export interface BlockContext extends Pick<PageDemand, 'tableSeriesCount' | 'pagedShareMax'> {
+  readonly reader: FileReader
+  readonly seriesTable: SeriesTable
+  /** Called between steps; what it throws ends the read. */
+  readonly pause: () => Promise<void>
   /** See `READ_LIMITS`. */
   readonly boughtShareMax: number
   /** A read holds this many bytes of blocks, whatever the cache keeps, because many series share a block. */
   readonly heldBytes: number
-  /** Of the request's series and range. Null when each series is looked up by itself. */
-  readonly places: SeriesPlaces | null
 }
 
 export interface OpenFile {
@@ -87,16 +88,9 @@ export class LookupBatch {
   }
 
   /** The lookup has its result after `run`. */
-  add(
-    file: OpenFile,
-    number: number,
-    seriesId: bigint,
-    range: TimeRange,
-    room: number,
-    located: RowRun | null,
-  ): Lookup {
+  add(file: OpenFile, number: number, seriesId: bigint, range: TimeRange, room: number): Lookup {
     const { source, layout, columns } = file
-    const lookup = { source, seriesId, range, located, isFromEnd: this.#isDescending, room, slices: [] }
+    const lookup = { source, seriesId, range, isFromEnd: this.#isDescending, room, slices: [] }
     const block = (file.blocks[number] ??= this.#openBlock(file, number, lookup))
     if (block.lookups.push(lookup) === 1) {
       this.#asked.push(block)
@@ -119,7 +113,7 @@ export class LookupBatch {
     const rows = reader.cachedBlock({ file, layout, block, columns })
     const range = isLimited(lookup) ? null : lookup.range
     const demand = { seriesCount: this.#seriesCount, tableSeriesCount, pagedShareMax, range }
-    const isPaged = rows === undefined && lookup.located === null && choosePages(source, layout, demand) !== null
+    const isPaged = rows === undefined && choosePages(source, layout, demand) !== null
     return { file, layout, block, columns, owner, isPaged, lookups: [], rows }
   }
 
@@ -168,7 +162,7 @@ export class LookupBatch {
   #answer(block: OpenBlock, rows: Block): void {
     const { series, times, columns } = rows
     for (const lookup of block.lookups) {
-      const own = lookup.located ?? findSeries(series, lookup.seriesId)
+      const own = findSeries(series, lookup.seriesId)
       if (own !== null)
         lookup.slices = takeRuns(lookup, times, own).map(({ from, to }) => ({ times, columns, from, to }))
     }

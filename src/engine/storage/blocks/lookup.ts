@@ -24,8 +24,6 @@ export interface Lookup {
   readonly source: FileSource
   readonly seriesId: bigint
   readonly range: TimeRange
-  /** The rows of the series in the range, if they have been located already. */
-  readonly located: RowRun | null
   readonly isFromEnd: boolean
   /** How many more rows it takes. It is infinite without a limit. */
   room: number
@@ -35,8 +33,8 @@ export interface Lookup {
 
 /** Returns the wanted ones among some rows of the series, ascending, and takes them from the lookup's room. */
 export function takeRuns(lookup: Lookup, times: BlockTimes, rows: RowRun): readonly RowRun[] {
-  const { source, seriesId, located } = lookup
-  const inRange = located ?? clipRows(lookup, times, rows)
+  const { source, seriesId } = lookup
+  const inRange = clipRows(lookup, times, rows)
   if (inRange.from === inRange.to) return []
   const visible =
     source.hidden.length === 0

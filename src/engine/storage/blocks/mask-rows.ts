@@ -1,17 +1,19 @@
 /**
  * Evaluates conditions on fields. The result is a *mask*: a bitmap of the rows that pass, which can take the place of a column's validity.
- * The kernel compares fields with numbers and booleans, AND and OR combine words, and `compileRowCondition` decides everything else.
+ * The kernel compares fields with numbers and booleans, a loop compares strings, and AND and OR combine words.
+ * `compileRowCondition` decides everything else.
  */
 
-import { type Column, setValid, validityWordCount } from '../../domain/columns/column.js'
+import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import type { Steps } from '../../domain/work/steps.js'
 import type { Expr } from '../../influxql/ast.js'
 import { KERNEL_START, kernel, kernelWords, placeAfter, placeValues } from '../../kernel/kernel.js'
+import { PackedTexts } from '../../parquet/decode-texts.js'
 import { sizeOf } from '../../query/operators/bucket-fold.js'
 import { sliceValidity } from '../../query/operators/column-slice.js'
 import { type ColumnLookup, compileRowCondition, findPassing } from '../../query/operators/row-condition.js'
 import { referredField, type ScanField } from '../../query/scan.js'
-import { type Comparison, type Comparisons, readComparisons } from '../plan/read-comparisons.js'
+import { type Comparison, type Comparisons, readComparisons, type TextComparison } from '../plan/read-comparisons.js'
 import { castRows } from './compact-column.js'
 import { columnOf, type RowSlice } from './row-slice.js'
 
@@ -35,6 +37,7 @@ export class RowMasker {
   }
 
   *#mask(condition: Comparisons, slice: RowSlice): Steps<Uint32Array> {
+    if ('text' in condition) return compareTexts(condition, slice)
     if ('field' in condition) return compare(condition, slice, this.#fields[condition.field])
     if ('expr' in condition) {
       const passes = compileRowCondition(condition.expr, lookUpIn(slice, this.#fields), 'missing')
@@ -78,6 +81,17 @@ function compare(
   for (let word = 0; word < mask.length; word++) mask[word] = words[maskAt / 4 + word]
   const validity = sliceValidity(column.validity, first, end)
   if (validity !== null) intersectMasks(mask, validity)
+  return mask
+}
+
+function compareTexts({ op, field, text }: TextComparison, { columns, from, to }: RowSlice): Uint32Array {
+  const [mask, column] = [new Uint32Array(validityWordCount(to - from)), columns[field]]
+  if (column?.type !== 'string') return mask
+  const [{ values, validity }, bytes] = [column, Buffer.from(text)]
+  for (let row = from; row < to; row++) {
+    const isEqual = values instanceof PackedTexts ? values.equals(row, bytes) : values[row] === text
+    if (isEqual === (op === '=') && isValid(validity, row)) setValid(mask, row - from)
+  }
   return mask
 }
 

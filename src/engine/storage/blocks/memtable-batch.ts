@@ -17,8 +17,8 @@ export interface MemtableLookup {
 }
 
 interface Wanted extends MemtableLookup {
-  /** The numbers of its rows, or the steps that find them. */
-  readonly rows: readonly number[] | Steps<{ readonly found: readonly number[] }>
+  /** The steps that find the numbers of its rows. */
+  readonly finding: Steps<{ readonly found: readonly number[] }>
 }
 
 /** A copy ends with the series that brings it to this many rows. */
@@ -39,16 +39,10 @@ export class MemtableBatch {
   }
 
   add(series: number, id: bigint, range: TimeRange): MemtableLookup {
-    return this.#add(findMemtableRows(this.#source, series, id, range, Number.POSITIVE_INFINITY))
-  }
-
-  /** The series has a run of these rows. */
-  addLocated(rows: readonly number[], { from, to }: RowRun): MemtableLookup {
-    return this.#add(rows.slice(from, to))
-  }
-
-  #add(rows: Wanted['rows']): MemtableLookup {
-    const wanted = { rows, slices: NO_SLICES }
+    const wanted = {
+      finding: findMemtableRows(this.#source, series, id, range, Number.POSITIVE_INFINITY),
+      slices: NO_SLICES,
+    }
     this.#wanted.push(wanted)
     return wanted
   }
@@ -60,7 +54,7 @@ export class MemtableBatch {
     let short: ShortSeries = { rows: [], runs: [] }
     for (let i = 0; i < all.length; i++) {
       const lookup = all[i]
-      const found = 'length' in lookup.rows ? lookup.rows : (yield* lookup.rows).found
+      const { found } = yield* lookup.finding
       if (found.length > SHORT_ROWS_MAX || (all.length === 1 && found.length > 0)) {
         lookup.slices = [yield* this.#copy(found)]
       } else if (found.length > 0) {

@@ -60,7 +60,7 @@ export async function* scanFirstRows(
     const found = await findByTimes(context, set, request)
     if (found !== null) return yield* found
   }
-  const members = listMembers(request, [request.range], context.places)
+  const members = listMembers(request, [request.range])
   yield* scanGroups(new EndReader(context, set, request).read(members), request, context, false)
 }
 

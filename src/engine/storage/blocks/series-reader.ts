@@ -1,5 +1,5 @@
 /**
- * Reads all rows of many series without SQL: from the blocks or pages of the files, and by the links of the memtables. It plans the
+ * Reads all rows of many series: from the blocks or pages of the files, and by the links of the memtables. It plans the
  * lookups of a batch of series, answers them together, and then puts the rows of each series in the order of time.
  */
 
@@ -22,7 +22,6 @@ import {
 } from '../source-set.js'
 import { reachesInto } from '../time-span.js'
 import { blocksOf } from './file-reader.js'
-import type { SeriesPlaces } from './locate-series.js'
 import type { Lookup, Unneeded } from './lookup.js'
 import { type BlockContext, LookupBatch, type OpenFile } from './lookup-batch.js'
 import { MemtableBatch } from './memtable-batch.js'
@@ -72,8 +71,7 @@ export class SeriesReader {
   readonly #memtables: (MemtableBatch | undefined)[]
 
   constructor(context: BlockContext, byAge: SourceSet, request: ScanRequest, unneeded?: Unneeded) {
-    // Places name their source by its position.
-    const set = context.places === null ? inTimeOrder(byAge) : byAge
+    const set = inTimeOrder(byAge)
     this.#context = context
     this.#set = set
     this.#request = request
@@ -91,9 +89,9 @@ export class SeriesReader {
     this.#lookups = new LookupBatch(context, request, this.#fields, isInOrder ? unneeded : undefined)
   }
 
-  /** Reads the series of the request, each group in these parts of its range. It may leave out series without rows. */
+  /** Reads the series of the request, each group in these parts of its range. */
   readGroups(spans: readonly TimeRange[] = [this.#request.range]): AsyncGenerator<GroupMember[]> {
-    return this.read(listMembers(this.#request, spans, this.#context.places))
+    return this.read(listMembers(this.#request, spans))
   }
 
   /** Gives each series its slices, and yields them in batches. */
@@ -130,23 +128,15 @@ export class SeriesReader {
 
   /** The parts begin with the oldest source. */
   #plan({ series, range }: SeriesRows, ages: readonly number[]): Part[] {
-    const { places, seriesTable } = this.#context
-    const id = seriesTable.idOf(series)
+    const id = this.#context.seriesTable.idOf(series)
     this.#lookups.addCopy(this.#copiedBytes)
-    if (places !== null && range === this.#request.range) {
-      return places.of(series).map((place) => {
-        const file = this.#files[place.age]
-        if (file !== undefined) return this.#lookups.add(file, place.block, id, range, ALL_ROWS, place)
-        return this.#memtables[place.age]!.addLocated(places.memtableBlocks[place.block], place)
-      })
-    }
     const parts: Part[] = []
     for (const age of ages) {
       const file = this.#files[age]
       if (file === undefined) parts.push(this.#memtables[age]!.add(series, id, range))
       else
         for (const block of blocksOf(file.layout, id, range))
-          parts.push(this.#lookups.add(file, block, id, range, ALL_ROWS, null))
+          parts.push(this.#lookups.add(file, block, id, range, ALL_ROWS))
     }
     return parts
   }
@@ -176,16 +166,12 @@ export class SeriesReader {
 }
 
 /** Lists the series of a request, still without rows. */
-export function* listMembers(
-  { groups }: ScanRequest,
-  spans: readonly TimeRange[],
-  places: SeriesPlaces | null,
-): Generator<GroupMember> {
+export function* listMembers({ groups }: ScanRequest, spans: readonly TimeRange[]): Generator<GroupMember> {
   for (let group = 0; group < groups.length; group++) {
     for (const range of spans) {
       let last: GroupMember | undefined
       for (const { series: all, filter } of groups[group].parts) {
-        for (const series of places?.among(all) ?? all) {
+        for (const series of all) {
           if (last !== undefined) yield last
           last = { series, range, slices: [], group, filter, isLast: false }
         }

@@ -29,8 +29,6 @@ export interface ColdRead {
   readonly cold: ColdFiles
   readonly files: readonly FileEntry[]
   readonly request: ScanRequest
-  /** The read goes through all blocks in its range, see locate-series.ts. */
-  readonly isLocating: boolean
   readonly signal: EndSignal
 }
 
@@ -125,15 +123,8 @@ export function neededColumns(
 async function blocksFor(
   { seriesTable, pause }: BlockContext,
   layout: FileLayout,
-  { request: { groups, range }, isLocating }: ColdRead,
+  { request: { groups, range } }: ColdRead,
 ): Promise<Iterable<number>> {
-  if (isLocating) {
-    const times = layout.column(TIME_COLUMN).bounds
-    const all = [...layout.groupStarts.keys()].slice(0, -1)
-    return all.filter(
-      (block) => times === null || (times.max[block] >= range.startNs && times.min[block] < range.endNs),
-    )
-  }
   const blocks = new Set<number>()
   let lookupCount = 0
   for (const { series } of groups.flatMap(({ parts }) => parts)) {

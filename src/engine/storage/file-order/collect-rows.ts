@@ -12,10 +12,10 @@ import { finishWith, mapColumnsInSteps } from '../../domain/work/steps.js'
 import type { ScanField } from '../../query/scan.js'
 import { STRING_BYTES, takeRows } from '../blocks/compact-column.js'
 import { concatColumns } from '../concat-columns.js'
-import { listCounted, type Piece, takeNumbers } from './walk-sources.js'
+import type { Piece } from './walk-sources.js'
 
 export interface CollectedRows {
-  readonly positions: Int32Array
+  readonly series: Int32Array
   readonly times: BigInt64Array
   readonly columns: readonly Column[]
   readonly byteCount: number
@@ -44,10 +44,10 @@ export async function collectRows(
   fields: readonly ScanField[],
   { share, byteCountMax, pause }: Room,
 ): Promise<CollectedRows | null> {
-  const copies: { columns: Column[]; from: 0; to: number; positions: Int32Array }[] = []
+  const copies: { columns: Column[]; from: 0; to: number; series: Int32Array }[] = []
   let byteCount = 0
   for await (const piece of pieces) {
-    const rows = listCounted(piece.positions)
+    const rows = listCounted(piece.series)
     if (rows.length === 0) continue
     const taken = mapColumnsInSteps(fields, rows.length, ({ type }, i) => takeRows(piece.columns[i], rows, type))
     const columns = await finishWith(taken, pause)
@@ -55,16 +55,26 @@ export async function collectRows(
     if (byteCount > byteCountMax) return null
     share.hold(byteCount)
     columns.push({ type: 'time', values: takeTimes(piece.times.values, rows), validity: null })
-    copies.push({ columns, from: 0, to: rows.length, positions: takeNumbers(piece.positions, rows) })
+    copies.push({ columns, from: 0, to: rows.length, series: takeNumbers(piece.series, rows) })
   }
-  const positions = new Int32Array(sumBy(copies, ({ to }) => to))
-  if (copies.length === 0) return { positions, times: new BigInt64Array(0), columns: [], byteCount }
-  for (let i = 0, at = 0; i < copies.length; at += copies[i++].to) positions.set(copies[i].positions, at)
-  const joined = mapColumnsInSteps(copies[0].columns, positions.length, (_, i) =>
-    concatColumns(copies, i, positions.length),
-  )
+  const series = new Int32Array(sumBy(copies, ({ to }) => to))
+  if (copies.length === 0) return { series, times: new BigInt64Array(0), columns: [], byteCount }
+  for (let i = 0, at = 0; i < copies.length; at += copies[i++].to) series.set(copies[i].series, at)
+  const joined = mapColumnsInSteps(copies[0].columns, series.length, (_, i) => concatColumns(copies, i, series.length))
   const columns = await finishWith(joined, pause)
-  return { positions, times: columns.pop()!.values as BigInt64Array, columns, byteCount }
+  return { series, times: columns.pop()!.values as BigInt64Array, columns, byteCount }
+}
+
+function listCounted(series: Int32Array): number[] {
+  const rows: number[] = []
+  for (let row = 0; row < series.length; row++) if (series[row] >= 0) rows.push(row)
+  return rows
+}
+
+export function takeNumbers(numbers: Int32Array, indexes: ArrayLike<number>): Int32Array {
+  const taken = new Int32Array(indexes.length)
+  for (let i = 0; i < taken.length; i++) taken[i] = numbers[indexes[i]]
+  return taken
 }
 
 function textBytesOf({ type, values }: Column): number {
@@ -111,5 +121,5 @@ export async function* collectInSpans(
   const collect = (span: TimeRange) =>
     collectRows(walk(span), fields, span.endNs - span.startNs > 1n ? room : { ...room, byteCountMax: Infinity })
   for await (const { rows } of inParts(range, { ...cutting, byteCountMax: room.byteCountMax }, collect))
-    if (rows!.positions.length > 0) yield rows!
+    if (rows!.series.length > 0) yield rows!
 }

@@ -26,7 +26,8 @@ import type { FileOrderPlan } from '../plan/plan-read.js'
 import { clipToSources, type SourceSet } from '../source-set.js'
 import { type CollectedRows, collectedBytes, collectInSpans, collectRows, inParts } from './collect-rows.js'
 import { PointWalker } from './walk-points.js'
-import { type SeriesPositions, takeNumbers, type WalkContext } from './walk-sources.js'
+import type { WalkContext } from './walk-sources.js'
+import type { WantedSeries } from './wanted-series.js'
 
 export async function* aggregateInFileOrder(
   context: WalkContext,
@@ -35,7 +36,9 @@ export async function* aggregateInFileOrder(
   plan: FileOrderPlan & { readonly buckets: Buckets },
   memory: QueryMemory,
 ): AsyncGenerator<GroupAggregates> {
-  const { groups, calls, range } = request
+  const { groups, calls } = request
+  const range = clipToSources(set.sources, request.range)
+  if (range === null) return
   const { buckets, partBytes } = plan
   const walker = new PointWalker(context, set, request, plan, memory)
   const groupBytes = groupTotalsBytes(buckets.count, calls.length)
@@ -46,13 +49,11 @@ export async function* aggregateInFileOrder(
       share.hold((end - first) * groupBytes)
       const folder = new GroupFolder(request, buckets, (byteCount) => share.take(byteCount), end - first)
       const totals = new CellTotals(end - first, buckets.count, calls.length)
-      const indexes = walker.series.groups.map((group) => group - first)
-      for await (const piece of walker.walk(first, end, range))
-        await finishWith(folder.foldCells(piece, takeNumbers(indexes, piece.positions), totals), context.pause)
-      for (let group = first; group < end; group++) {
-        const result = await finishWith(folder.takeCells(totals, group - first, group), context.pause)
-        if (result !== null) yield result
-        await context.pause()
+      for await (const piece of walker.walk({ first, end }, range))
+        await finishWith(folder.foldCells(piece, walker.wanted.groupsOf(piece.series, first), totals), context.pause)
+      for (const result of folder.takeCells(totals, first)) {
+        if (result === null) await context.pause()
+        else yield result
       }
     }
   } finally {
@@ -78,7 +79,7 @@ export async function* scanInFileOrder(
   const firstShare = plan.filter === null ? plan.partBytes / (plan.rowCount * collectedBytes(fields.length)) : 1
   const rowsLeft = new Float64Array(groups.length).fill(request.rowLimitPerGroup || Number.POSITIVE_INFINITY)
   async function* emit(rows: CollectedRows): AsyncGenerator<GroupRows> {
-    for (const piece of sortRows(rows, walker.series, request, rowsLeft)) {
+    for (const piece of sortRows(rows, walker.wanted, request, rowsLeft)) {
       if (piece === null) await pause()
       else yield piece
     }
@@ -87,7 +88,7 @@ export async function* scanInFileOrder(
   const collectGroups = async ({ startNs: first, endNs: end }: TimeRange) =>
     firstShare * groups.length < 1
       ? null
-      : await collectRows(walker.walk(Number(first), Number(end), range), fields, room)
+      : await collectRows(walker.walk({ first: Number(first), end: Number(end) }, range), fields, room)
   try {
     const all = { startNs: 0n, endNs: BigInt(groups.length) }
     for await (const { part, rows } of inParts(all, { ...room, firstShare, isDescending: false }, collectGroups)) {
@@ -96,7 +97,7 @@ export async function* scanInFileOrder(
         continue
       }
       const group = Number(part.startNs)
-      const source = { walk: (span: TimeRange) => walker.walk(group, group + 1, span), fields }
+      const source = { walk: (span: TimeRange) => walker.walk({ first: group, end: group + 1 }, span), fields }
       const cutting = { firstShare: Math.min(1 / 2, firstShare * groups.length), isDescending }
       for await (const span of collectInSpans(range, cutting, source, room)) {
         yield* emit(span)
@@ -110,21 +111,21 @@ export async function* scanInFileOrder(
 
 /** Three stable sorts order the rows by group, time and series. `rowsLeft` has the rest of each group's limit. */
 function* sortRows(
-  { positions, times, columns }: CollectedRows,
-  series: SeriesPositions,
+  { series, times, columns }: CollectedRows,
+  wanted: WantedSeries,
   request: ScanRequest,
   rowsLeft: Float64Array,
 ): Pieces<GroupRows> {
-  let order = sortByDigit(countUp(positions.length), positions, series.ordinals.length)
+  let order = sortByDigit(countUp(series.length), wanted.positionsOf(series), wanted.count)
   yield null
   order = yield* orderByTime(times, order)
   yield null
-  const groups = takeNumbers(series.groups, positions)
+  const groups = wanted.groupsOf(series)
   if (rowsLeft.length > 1) order = sortByDigit(order, groups, rowsLeft.length)
   const deciding = columns.slice(0, decidingFieldCount(request))
   if (deciding.length > 0 && deciding.every(({ validity }) => validity !== null))
     order = order.filter((row) => isAnyValid(deciding, row))
-  const ordinals = new Uint32Array(takeNumbers(series.ordinals, positions).buffer)
+  const ordinals = new Uint32Array(series.buffer)
   for (let from = 0, to = 0; from < order.length; from = to) {
     yield null
     const group = groups[order[from]]

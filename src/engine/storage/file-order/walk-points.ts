@@ -7,7 +7,7 @@ import { isValid } from '../../domain/columns/column.js'
 import { halvesOf } from '../../domain/columns/halves-of.js'
 import { orderByTime, sortByDigit } from '../../domain/columns/order-by-time.js'
 import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
-import { coarsenRanges } from '../../domain/range-set.js'
+import { coarsenRanges, rangeSetOf } from '../../domain/range-set.js'
 import { STAMP_FIELD } from '../../domain/stamp-field.js'
 import { intersection, type TimeRange } from '../../domain/time-range.js'
 import type { QueryMemory } from '../../domain/work/memory-budget.js'
@@ -20,22 +20,15 @@ import { sliceOf } from '../blocks/row-slice.js'
 import { newestValidRows } from '../blocks/series-segment.js'
 import type { FileOrderPlan } from '../plan/plan-read.js'
 import { estimateRows, isRanked, type SourceSet } from '../source-set.js'
-import { type CollectedRows, collectedBytes, collectInSpans } from './collect-rows.js'
-import {
-  dropUnmasked,
-  type Piece,
-  SeriesPositions,
-  takeNumbers,
-  type Walk,
-  type WalkContext,
-  walkSources,
-} from './walk-sources.js'
+import { type CollectedRows, collectedBytes, collectInSpans, takeNumbers } from './collect-rows.js'
+import { dropUnmasked, type Piece, type Walk, type WalkContext, walkSources } from './walk-sources.js'
+import { type GroupRange, WantedSeries } from './wanted-series.js'
 
 /** Each one costs a walk of the sources that reach into it. */
 const DIRTY_RANGES_MAX = 4
 
 export class PointWalker {
-  readonly series: SeriesPositions
+  readonly wanted: WantedSeries
   readonly #context: WalkContext
   readonly #set: SourceSet
   readonly #request: ScanRequest
@@ -45,7 +38,7 @@ export class PointWalker {
   readonly #filters: (Expr | null)[] = []
 
   constructor(context: WalkContext, set: SourceSet, request: ScanRequest, plan: FileOrderPlan, memory: QueryMemory) {
-    this.series = new SeriesPositions(request.groups, context.seriesTable.capacity)
+    this.wanted = new WantedSeries(request.groups, context.seriesTable.capacity)
     this.#context = context
     this.#set = set
     this.#request = request
@@ -55,18 +48,15 @@ export class PointWalker {
       for (const { series, filter } of parts) for (let i = 0; i < series.length; i++) this.#filters.push(filter)
   }
 
-  /** Returns the points of the groups `[firstGroup, endGroup)` in no order. */
-  async *walk(firstGroup: number, endGroup: number, range: TimeRange): AsyncGenerator<Piece> {
-    const { series } = this
+  /** Returns the points of these groups, in no order unless the plan asks for it. */
+  async *walk({ first, end }: GroupRange, range: TimeRange): AsyncGenerator<Piece> {
+    const { groups, fields } = this.#request
     const spans = this.#set.dirtySpans.map(({ minNs, maxNs }) =>
       intersection(range, { startNs: minNs, endNs: maxNs + 1n }),
     )
-    const skipped = coarsenRanges(
-      spans.filter(({ startNs, endNs }) => startNs < endNs),
-      DIRTY_RANGES_MAX,
-    )
-    const [first, end] = [series.starts[firstGroup], series.starts[endGroup]]
-    const walk = { series, first, end, fields: this.#request.fields, range, skipped, filter: this.#plan.filter ?? null }
+    const skipped = this.#plan.isSorted ? [range] : coarsenRanges(rangeSetOf(spans), DIRTY_RANGES_MAX)
+    const [filter, masker] = [this.#plan.filter ?? null, new RowMasker(fields)]
+    const walk = { groups, wanted: this.wanted, first, end, fields, range, skipped, filter, masker }
     const isAllDirty = skipped.some(({ startNs, endNs }) => startNs <= range.startNs && endNs >= range.endNs)
     const walks = skipped.map((dirty) => this.#walkDirty({ ...walk, range: dirty }))
     for (const pieces of isAllDirty ? walks : [walkSources(this.#context, this.#set.sources, walk), ...walks]) {
@@ -80,23 +70,25 @@ export class PointWalker {
   async *#walkDirty(walk: Walk): AsyncGenerator<Piece> {
     const { sources } = this.#set
     const { pause, tableSeriesCount } = this.#context
+    const { wanted, masker } = walk
     const hasStamps = isRanked(this.#set)
     const fields = hasStamps ? [...walk.fields, STAMP_FIELD] : walk.fields
     const walkSpan = (range: TimeRange) =>
       walkSources(this.#context, sources, { ...walk, fields, range, skipped: [], filter: null })
     const room = { share: this.#memory.open(), byteCountMax: this.#plan.partBytes, pause }
-    const rowCount = estimateRows(sources, walk.range) * Math.min(1, (walk.end - walk.first) / tableSeriesCount)
+    const rowCount =
+      estimateRows(sources, walk.range) *
+      Math.min(1, wanted.count / tableSeriesCount) *
+      ((walk.end - walk.first) / walk.groups.length)
     const cutting = { firstShare: room.byteCountMax / (rowCount * collectedBytes(fields.length)), isDescending: false }
-    const masker = new RowMasker(walk.fields)
     try {
       for await (const rows of collectInSpans(walk.range, cutting, { walk: walkSpan, fields }, room)) {
-        const order = await finishWith(sortPoints(rows, hasStamps, walk.end), pause)
+        const order = await finishWith(sortPoints(rows, hasStamps, wanted), pause)
         for (let from = 0, to = 0; from < order.length; from = to) {
           to = Math.min(order.length, from + PIECE_ROWS)
-          while (to < order.length && isSamePoint(rows.positions, halvesOf(rows.times), order[to - 1], order[to])) to++
+          while (to < order.length && isSamePoint(rows.series, halvesOf(rows.times), order[to - 1], order[to])) to++
           const piece = await finishWith(takePoints(rows, order.subarray(from, to), walk.fields.length), pause)
-          if (walk.filter !== null)
-            dropUnmasked(piece.positions, await finishWith(masker.mask(walk.filter, piece), pause))
+          if (walk.filter !== null) dropUnmasked(piece.series, await finishWith(masker.mask(walk.filter, piece), pause))
           yield piece
         }
       }
@@ -107,7 +99,7 @@ export class PointWalker {
 
   /** Gives each row to the condition of its own series. */
   *#dropFailing(piece: Piece): Steps<void> {
-    const { positions } = piece
+    const positions = this.wanted.positionsOf(piece.series)
     const lookUp = lookUpIn(piece, this.#request.fields)
     const compiled = new Map<Expr, (row: number) => boolean>()
     const compile = (filter: Expr) => compileRowCondition(filter, lookUp, 'missing')
@@ -115,15 +107,15 @@ export class PointWalker {
       const filter = positions[row] < 0 ? null : this.#filters[positions[row]]
       return filter !== null && !compiled.getOrInsertComputed(filter, compile)(row)
     }
-    for (const row of yield* findPassing(positions.length, fails)) positions[row] = -1
+    for (const row of yield* findPassing(positions.length, fails)) piece.series[row] = -1
   }
 }
 
 /** Sorts by series and time. The row that wins comes last: that with the highest stamp, or else of the newest source. */
 function* sortPoints(
-  { positions, times, columns }: CollectedRows,
+  { series, times, columns }: CollectedRows,
   hasStamps: boolean,
-  endPosition: number,
+  wanted: WantedSeries,
 ): Steps<Int32Array> {
   const { values, validity } = columns.at(-1) ?? {}
   // Rows from before the cluster have no stamp.
@@ -131,19 +123,15 @@ function* sortPoints(
   const byStamp = hasStamps ? yield* orderByTime((values as BigInt64Array).map(stampOf)) : undefined
   const byTime = yield* orderByTime(times, byStamp)
   yield null
-  return sortByDigit(byTime, positions, endPosition)
+  return sortByDigit(byTime, wanted.positionsOf(series), wanted.count)
 }
 
-function isSamePoint(positions: Int32Array, halves: Int32Array, a: number, b: number): boolean {
-  return positions[a] === positions[b] && halves[2 * a] === halves[2 * b] && halves[2 * a + 1] === halves[2 * b + 1]
+function isSamePoint(series: Int32Array, halves: Int32Array, a: number, b: number): boolean {
+  return series[a] === series[b] && halves[2 * a] === halves[2 * b] && halves[2 * a + 1] === halves[2 * b + 1]
 }
 
-function* takePoints(
-  { positions, times, columns }: CollectedRows,
-  order: Int32Array,
-  fieldCount: number,
-): Steps<Piece> {
-  const starts = startsOfPoints(positions, halvesOf(times), order)
+function* takePoints({ series, times, columns }: CollectedRows, order: Int32Array, fieldCount: number): Steps<Piece> {
+  const starts = startsOfPoints(series, halvesOf(times), order)
   const firstRows = takeNumbers(order, starts)
   const taken = yield* mapColumnsInSteps(columns.slice(0, fieldCount), order.length, (column) => {
     const sorted = takeValues(column, order)
@@ -151,12 +139,12 @@ function* takePoints(
   })
   return {
     ...sliceOf({ times: takeTimes(times, firstRows), columns: taken }),
-    positions: takeNumbers(positions, firstRows),
+    series: takeNumbers(series, firstRows),
   }
 }
 
-function startsOfPoints(positions: Int32Array, halves: Int32Array, order: Int32Array): number[] {
+function startsOfPoints(series: Int32Array, halves: Int32Array, order: Int32Array): number[] {
   const starts = [0]
-  for (let i = 1; i < order.length; i++) if (!isSamePoint(positions, halves, order[i - 1], order[i])) starts.push(i)
+  for (let i = 1; i < order.length; i++) if (!isSamePoint(series, halves, order[i - 1], order[i])) starts.push(i)
   return starts
 }

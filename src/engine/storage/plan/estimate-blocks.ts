@@ -7,7 +7,6 @@ import type { FileColumn } from '../../registry/column-list.js'
 import { choosePages, countSeries } from '../blocks/choose-pages.js'
 import { blocksOf, coveredRows, type FileReader } from '../blocks/file-reader.js'
 import { columnFinder } from '../blocks/find-fields.js'
-import type { SeriesPlaces } from '../blocks/locate-series.js'
 import type { BlockContext } from '../blocks/lookup-batch.js'
 import { weighFields, weighRow } from '../blocks/weigh-row.js'
 import { type FileSource, filesOf, type SourceSet } from '../source-set.js'
@@ -29,7 +28,7 @@ export interface BlockEstimate {
 const LOOKUPS_PER_PAUSE = 2048
 
 export async function estimateBlocks(
-  { reader, seriesTable, pause, places, tableSeriesCount, pagedShareMax }: BlockContext,
+  { reader, seriesTable, pause, tableSeriesCount, pagedShareMax }: BlockContext,
   { sources }: SourceSet,
   { groups, fields, range }: ScanRequest,
 ): Promise<BlockEstimate> {
@@ -39,19 +38,16 @@ export async function estimateBlocks(
   const seriesCount = countSeries(groups)
   const findColumns = columnFinder(fields)
   const layouts = (await reader.layouts(filesOf({ sources }), pause)).values()
-  /** By the position of the file among the sources. */
-  const visitors: ((block: number, group: number) => void)[] = []
-  for (const [age, source] of sources.entries()) {
+  for (const source of sources) {
     if (source.kind !== 'file') continue
     const layout = layouts.next().value!
     const columns = findColumns(source.file)!
-    const pageRows =
-      places === null ? choosePages(source, layout, { seriesCount, tableSeriesCount, pagedShareMax, range }) : null
+    const pageRows = choosePages(source, layout, { seriesCount, tableSeriesCount, pagedShareMax, range })
     const rowBytes = weighRow(layout, columns)
     const firstFieldBytes = columns.length > 1 ? weighRow(layout, [columns[0]]) : rowBytes
     const ids = layout.column(SERIES_COLUMN).bounds
     const lastGroupOf: number[] = []
-    const visit = (block: number, group: number, seriesBlockCount = 1): void => {
+    const visit = (block: number, group: number, seriesBlockCount: number): void => {
       const groupRows = layout.rowCountOf(block)
       const isShared = ids !== null && ids.min[block] !== ids.max[block]
       const ownRows = isShared ? 0 : coveredRows({ layout, block }, range)
@@ -71,8 +67,6 @@ export async function estimateBlocks(
       all.visitCount++
       all.rowCount += ownRows
     }
-    visitors[age] = visit
-    if (places !== null) continue
     for (let group = 0; group < groups.length; group++) {
       for (const { series } of groups[group].parts) {
         for (const ordinal of series) {
@@ -83,19 +77,10 @@ export async function estimateBlocks(
       }
     }
   }
-  for (let group = 0; places !== null && group < groups.length; group++) {
-    for (const { series } of groups[group].parts)
-      visitPlaces(places, series, (age, block) => visitors[age]?.(block, group))
-    if (group % LOOKUPS_PER_PAUSE === 0) await pause()
-  }
   return {
     groupBytesMax: groupBytes.reduce((max, each) => Math.max(max, each), 0),
     ...all,
   }
-}
-
-function visitPlaces(places: SeriesPlaces, series: Uint32Array, visit: (age: number, block: number) => void): void {
-  for (const ordinal of places.among(series)) for (const { age, block } of places.of(ordinal)) visit(age, block)
 }
 
 /** Returns the bytes of the requested strings in an average row of the files. Reads only footers of files that have them. */

@@ -69,6 +69,8 @@ export interface FileOrderPlan {
   readonly rowCount: number
   /** The memory for the rows or totals that the read has at a time. */
   readonly partBytes: number
+  /** The points are needed by series and time, so that sums of floats have InfluxDB's last digits. */
+  readonly isSorted?: boolean
 }
 
 export type ScanPlan = { readonly reason: string } & (
@@ -102,10 +104,7 @@ const LARGE_FETCH = 'the blocks of cold files would take more than half of their
 const LARGE_GROUP = 'the largest group does not fit into memory'
 const MANY_LOOKUPS = 'there are many series with few rows each'
 const MANY_DECODES = 'the blocks do not fit into memory, and many series share each block'
-/** The time of a row, and at worst a series of its own. */
-const INDEX_ROW_BYTES = 20
-/** Passing over so many series without rows takes as long as reading one place. */
-const ABSENT_SERIES_PER_PLACE = 8
+const IN_MEMORY = 'most of the work is in rows in memory'
 
 export function needsFooters({ kind }: ReadPlan): boolean {
   return kind === 'blocks' || kind === 'peaks' || kind === 'kernel'
@@ -117,11 +116,6 @@ export function needsEstimate({ fields }: ScanRequest, plan: ReadPlan, facts: Re
   const { sources, memory, isBesideCached } = facts
   const isSmall = isBesideCached || 8 * (fields.length + 1) * sources.fileRowCount <= memory.cacheBytes
   return !isSmall || fields.some(({ type }) => type === 'string')
-}
-
-/** Whether the read begins with `locateSeries`. */
-export function needsPlaces(plan: ReadPlan, facts: ReadFacts, limits: ReadLimits): boolean {
-  return plan.kind === 'ends' ? hasShortSeries(facts, limits) : needsFooters(plan) && canLocate(facts, limits)
 }
 
 /** Whether `planLargeScan` may do better than this plan. */
@@ -138,12 +132,10 @@ export function planScan(request: ScanRequest, facts: ReadFacts, limits: ReadLim
   const { peak, rowLimitPerGroup, fields } = request
   if (facts.isFetchTooLarge) return inFileOrder(LARGE_FETCH, facts, limits)
   if (facts.sources.hasMixedTypes) return inFileOrder(MIXED_TYPES, facts, limits)
-  const isAllCheap = hasShortSeries(facts, limits) && (facts.blocks?.byteCount ?? 0) <= facts.memory.heldBytes
-  if (rowLimitPerGroup > 0 && !isAllCheap && canReadEnds(rowLimitPerGroup, fields.length, facts, limits)) {
+  if (rowLimitPerGroup > 0 && canReadEnds(rowLimitPerGroup, fields.length, facts, limits)) {
     return { kind: 'first-rows', reason: 'only the oldest or newest rows of each series are needed' }
   }
-  if (hasManyLookups(limits.fewLookups, facts, limits) && !canLocate(facts, limits))
-    return inFileOrder(MANY_LOOKUPS, facts, limits)
+  if (hasManyLookups(limits.fewLookups, facts, limits)) return inFileOrder(MANY_LOOKUPS, facts, limits)
   if (peak !== undefined && canReadPeaks(request, facts, limits)) {
     return { kind: 'peaks', peak, reason: `only the row with the ${peak} of each group is needed` }
   }
@@ -153,8 +145,10 @@ export function planScan(request: ScanRequest, facts: ReadFacts, limits: ReadLim
 /** The request must want only ends, or be worth aggregating. A part of its range then has a plan too, whatever has changed since. */
 export function planAggregate(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): AggregatePlan {
   const buckets = bucketsOf(request, facts)
-  if (facts.isFetchTooLarge) return { ...inFileOrder(LARGE_FETCH, facts, limits), buckets }
-  if (facts.sources.hasMixedTypes) return { ...inFileOrder(MIXED_TYPES, facts, limits), buckets }
+  const isSorted = facts.sources.rowCount < limits.fewRows && request.calls.some((call) => addsFloats(request, call))
+  const walk = (reason: string): AggregatePlan => ({ ...inFileOrder(reason, facts, limits), buckets, isSorted })
+  if (facts.isFetchTooLarge) return walk(LARGE_FETCH)
+  if (facts.sources.hasMixedTypes) return walk(MIXED_TYPES)
   const fitsEnds = wantsOnlyEnds(request) && canReadEnds(1, 1, facts, limits)
   // `ends` fetches only the cold files that it reaches.
   if (!(fitsEnds && facts.sources.hasColdFiles) && fitsSparse(request, buckets, facts, limits)) {
@@ -164,7 +158,7 @@ export function planAggregate(request: AggregateRequest, facts: ReadFacts, limit
   }
   if (fitsEnds) return { kind: 'ends', reason: 'only the first or last value of each series counts' }
   const objection = facts.isBesideCached ? null : objectToKernel(request, facts, limits)
-  if (objection !== null) return { ...inFileOrder(objection, facts, limits), buckets }
+  if (objection !== null) return walk(objection)
   const isStreamed = (facts.blocks?.byteCount ?? 0) > facts.memory.cacheBytes
   const reservedBytes = facts.isBesideCached
     ? 0
@@ -197,12 +191,13 @@ export function isWorthAggregating(request: AggregateRequest, facts: ReadFacts, 
   if (kind === 'sparse' || kind === 'ends') return true
   const { baseNs, count } = bucketsOf(request, facts)
   if (window !== null && baseNs <= TIMESTAMP_NS_MIN) return false
-  if (count * calls.length > limits.kernelGroupTotalsMax) return false
+  const groupTotalsMax = Math.max(limits.kernelGroupTotalsMin, facts.memory.freeBytes / limits.kernelTotalBytes)
+  if (count * calls.length > Math.min(limits.kernelGroupTotalsMax, groupTotalsMax)) return false
   if (count * calls.length * groups.length > Math.max(limits.kernelTotalsMax, rowCount * calls.length)) return false
   if (gatheredBytesOf(request, facts) > Math.max(0, facts.memory.freeBytes)) return false
   // With few rows, the operators are fast enough, and give InfluxDB's last digits.
   const hasOtherDigits = (call: AggregateCall) => call.function === 'stddev' || addsBackwards(request, call)
-  return rowCount >= limits.fewRows || (kind === 'kernel' && !calls.some(hasOtherDigits))
+  return rowCount >= limits.fewRows || !calls.some(hasOtherDigits)
 }
 
 /**
@@ -235,11 +230,9 @@ function planAllRows({ fields }: ScanRequest, facts: ReadFacts, limits: ReadLimi
   const { groups, sources, memory, blocks } = facts
   if (isFew(Math.max(sources.rowCount, blocks?.rowCount ?? 0), fields.length, limits)) {
     if (decodesTooOften(memory.heldBytes, facts, limits)) return inFileOrder(MANY_DECODES, facts, limits)
-    // A copy of each of many short slices would take longer than all the rest.
-    const keptBytes = groups.filter === null && canLocate(facts, limits) ? (blocks?.byteCount ?? 0) : 0
-    const reservedBytes = keptBytes <= Math.min(memory.heldBytes, memory.freeBytes) ? keptBytes : 0
-    return { kind: 'blocks', reservedBytes, heldBytes: memory.heldBytes, reason: 'the rows are few' }
+    return { kind: 'blocks', reservedBytes: 0, heldBytes: memory.heldBytes, reason: 'the rows are few' }
   }
+  if (groups.filter !== null && isMostlyInMemory(facts, limits)) return inFileOrder(IN_MEMORY, facts, limits)
   const heldBytes = Math.min(memory.heldBytes, memory.freeBytes)
   const copiedBytes = (sources.copiedRowCount / groups.seriesCount) * (fields.length + 1) * 8
   const ownBytes = groups.groupSeriesMax * (copiedBytes + sources.sourceCount * limits.lookupBytes)
@@ -265,25 +258,25 @@ function isFew(rowCount: number, fieldCount: number, limits: ReadLimits): boolea
   return rowCount * Math.max(1, fieldCount / limits.ordinaryFields) < limits.fewRows
 }
 
-function hasManyLookups(fewLookups: number, { groups, sources }: ReadFacts, limits: ReadLimits): boolean {
-  return groups.seriesCount * sources.sourceCount > Math.max(fewLookups, sources.rowCount / limits.rowsPerLookupMin)
-}
-
-function canLocate({ groups: { seriesCount }, sources, memory }: ReadFacts, limits: ReadLimits): boolean {
+/** Whether going through all rows is faster than looking up each series in each source. `fewLookups` are cheap beside large files. */
+function hasManyLookups(
+  fewLookups: number,
+  { groups: { seriesCount }, sources }: ReadFacts,
+  limits: ReadLimits,
+): boolean {
   const lookupCount = seriesCount * sources.sourceCount
+  if (lookupCount <= sources.rowCount / limits.rowsPerLookupMin) return false
+  const storedRowCount = sources.fileRowCount + sources.memoryRowCount
   return (
-    seriesCount >= limits.locatedSeriesMin &&
-    sources.share >= limits.locatedShareMin &&
-    sources.fileRowCount <=
-      Math.min(lookupCount * limits.locatedRowsPerLookupMax, memory.cacheBytes / INDEX_ROW_BYTES) &&
-    Math.max(seriesCount / ABSENT_SERIES_PER_PLACE, Math.min(lookupCount, sources.rowCount)) <= limits.locatedPlacesMax
+    lookupCount > fewLookups ||
+    (seriesCount >= limits.walkedSeriesMin && storedRowCount <= lookupCount * limits.walkedRowsPerLookup)
   )
 }
 
-function hasShortSeries(facts: ReadFacts, limits: ReadLimits): boolean {
-  const { groups, sources } = facts
-  const rowCountMax = Math.min(limits.fewRows, groups.seriesCount * limits.shortSeriesRowsMax)
-  return sources.rowCount < rowCountMax && canLocate(facts, limits)
+/** Reading a memtable in order is several times as fast as following the links of each series. Repeated points would need a sort. */
+function isMostlyInMemory({ sources }: ReadFacts, limits: ReadLimits): boolean {
+  const { copiedRowCount, fileRowCount, hasRepeats } = sources
+  return !hasRepeats && copiedRowCount >= limits.fewRows && copiedRowCount * limits.copiedRowCost >= fileRowCount
 }
 
 function decodesTooOften(heldBytes: number, { blocks }: ReadFacts, limits: ReadLimits): boolean {
@@ -296,7 +289,7 @@ function decodesTooOften(heldBytes: number, { blocks }: ReadFacts, limits: ReadL
 function canReadEnds(rowsPerSeries: number, fieldCount: number, facts: ReadFacts, limits: ReadLimits): boolean {
   const { groups, sources } = facts
   if (groups.filter !== null || sources.isRanked) return false
-  if (hasManyLookups(limits.fewEndLookups, facts, limits) && !hasShortSeries(facts, limits)) return false
+  if (hasManyLookups(limits.fewEndLookups, facts, limits)) return false
   return isFew(groups.seriesCount * rowsPerSeries, fieldCount, limits)
 }
 
@@ -321,24 +314,30 @@ function fitsSparse(request: AggregateRequest, buckets: Buckets, facts: ReadFact
   return calls.every((call) => SPARSE_FUNCTIONS.includes(call.function) && !addsBackwards(request, call))
 }
 
-/** InfluxDB adds floats in the order of the result, and the last digits show that. */
-function addsBackwards({ fields, isDescending }: AggregateRequest, { field, function: name }: AggregateCall): boolean {
-  return isDescending && fields[field].type === 'float' && (name === 'sum' || name === 'mean')
+/** InfluxDB adds floats series by series, in the order of the result, and the last digits show that. */
+function addsFloats({ fields }: AggregateRequest, { field, function: name }: AggregateCall): boolean {
+  return fields[field].type === 'float' && (name === 'sum' || name === 'mean')
+}
+
+function addsBackwards(request: AggregateRequest, call: AggregateCall): boolean {
+  return request.isDescending && addsFloats(request, call)
 }
 
 /** Whether `GroupFolder` computes the call. Among equal values, the order of the rows decides the time of a percentile, and a mode. */
 function isComputed({ fields, needsTimes }: AggregateRequest, { function: name, field }: AggregateCall): boolean {
   const { type } = fields[field]
-  if (name === 'first' || name === 'last' || isFolded({ function: name, type })) return true
+  if (name === 'first' || name === 'last' || name === 'count-distinct' || isFolded({ function: name, type }))
+    return true
   return GATHERED_FUNCTIONS.includes(name) && isNumeric(type) && !needsTimes
 }
 
 function objectToKernel(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): Objection {
   const { groups, sources, memory } = facts
-  if (hasManyLookups(limits.fewLookups, facts, limits) && !canLocate(facts, limits)) return MANY_LOOKUPS
-  // The result cache has no totals, and reading a memtable in order is faster than following its links.
-  if (request.window === null && !sources.hasRepeats && sources.copiedRowCount >= limits.fewRows)
-    return 'many rows are in memory'
+  if (hasManyLookups(limits.fewLookups, facts, limits)) return MANY_LOOKUPS
+  // The kernel adds floats in InfluxDB's order. A panel pays for that only once, because the result cache keeps its buckets.
+  const isPlainPanel =
+    request.window !== null && groups.filter === null && request.calls.some((call) => addsFloats(request, call))
+  if (!isPlainPanel && isMostlyInMemory(facts, limits)) return IN_MEMORY
   if (sources.copiedRowCount >= limits.kernelCopiedRowsMax * groups.seriesCount)
     return 'many rows of one series are in memory, or may repeat a point'
   return decodesTooOften(memory.cacheBytes, facts, limits) ? MANY_DECODES : null

@@ -14,10 +14,17 @@ export interface Comparison {
   readonly literal: number
 }
 
+export interface TextComparison {
+  readonly op: '=' | '!='
+  readonly field: number
+  readonly text: string
+}
+
 /** A comparison with a missing value is false, and never unknown. So AND and OR are those of Boolean logic. */
 export type Comparisons =
   | Comparison
   | { readonly op: 'AND' | 'OR'; readonly operands: readonly Comparisons[] }
+  | TextComparison
   /** Any other comparison, or a match. */
   | { readonly expr: Expr }
 
@@ -39,6 +46,17 @@ export function readComparison(expr: Expr, fields: readonly ScanField[]): Compar
   return !isCast && Math.abs(literal) < Number.MAX_SAFE_INTEGER ? { op, field, literal } : null
 }
 
+function readTextComparison(
+  { op, lhs, rhs }: Extract<Expr, { kind: 'binary' }>,
+  fields: readonly ScanField[],
+): TextComparison | null {
+  if ((op !== '=' && op !== '!=') || lhs.kind !== 'varref' || rhs.kind !== 'string' || !rhs.value.isWellFormed())
+    return null
+  const field = referredField(fields, lhs)
+  const isText = fields[field]?.type === 'string' && [null, 'field', 'string'].includes(lhs.type)
+  return isText ? { op, field, text: rhs.value } : null
+}
+
 /** Returns null if the condition has anything but comparisons and matches, or too many of them. */
 export function readComparisons(filter: Expr, fields: readonly ScanField[]): Comparisons | null {
   let count = 0
@@ -47,7 +65,7 @@ export function readComparisons(filter: Expr, fields: readonly ScanField[]): Com
     if (expr.kind !== 'binary') return null
     if (expr.op !== 'AND' && expr.op !== 'OR') {
       if (++count > COMPARISONS_MAX || ![...OPERATORS, '=~', '!~'].includes(expr.op)) return null
-      return readComparison(expr, fields) ?? { expr }
+      return readComparison(expr, fields) ?? readTextComparison(expr, fields) ?? { expr }
     }
     const operands: Comparisons[] = []
     for (const each of operandsOf(expr, expr.op)) {

@@ -18,8 +18,9 @@ export interface GroupSurvey {
 export interface SourceFacts {
   readonly sourceCount: number
   readonly rowCount: number
-  /** All rows of the files, whatever their series and times. */
+  /** All rows of the files and of the memtables, whatever their series and times. */
   readonly fileRowCount: number
+  readonly memoryRowCount: number
   /** The part of the measurement's series that the request reads, from 0 to 1. */
   readonly share: number
   /** The rows that must be copied one by one: those in memory, and those that may repeat a point. */
@@ -73,6 +74,7 @@ export function surveySources(set: SourceSet, { range, fields }: ScanRequest, sh
     sourceCount: sources.length,
     rowCount: (estimateRows(files, range) + inMemory) * share,
     fileRowCount: files.reduce((sum, { file }) => sum + file.rowCount, 0),
+    memoryRowCount: memtables.reduce((sum, { rowCount }) => sum + rowCount, 0),
     share,
     copiedRowCount: (inMemory + estimateDirtyRows({ sources: files, dirtySpans })) * share,
     hasRepeats: dirtySpans.length > 0,

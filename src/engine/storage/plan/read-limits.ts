@@ -11,16 +11,9 @@ export const READ_LIMITS = {
   fewEndLookups: 65_536,
   /** More lookups must each find this many rows. Otherwise file order is faster. */
   rowsPerLookupMin: 16,
-  /** From so many series on, a read may locate them all at once instead of looking each one up. */
-  locatedSeriesMin: 128,
-  /** Locating goes through all series of the files. The request must read this share of them. */
-  locatedShareMin: 1 / 32,
-  /** It decodes the times of all blocks: at most this many rows for each lookup that it saves. */
-  locatedRowsPerLookupMax: 256,
-  /** It finds at most this many places, and keeps them in memory. File order is faster for more. */
-  locatedPlacesMax: 200_000,
-  /** When a series has no more rows in the range, reading all of them is faster than searching for its ends. */
-  shortSeriesRowsMax: 32,
+  /** From so many series on, file order is also faster if the sources have at most this many rows for each lookup. */
+  walkedSeriesMin: 128,
+  walkedRowsPerLookup: 128,
   /** The memory that the result of a lookup takes until its group is merged. */
   lookupBytes: 256,
   /** A read that cannot hold its blocks decodes them again for each series. Beyond this many times, file order is faster. */
@@ -46,8 +39,11 @@ export const READ_LIMITS = {
   /** The memory for the rows that `sparse` sorts at a time. */
   sparseSpanBytesMax: 64 * 2 ** 20,
   /** Buckets times calls, of one group, and of all groups unless the values are more. An empty bucket costs as much as a full one. */
-  kernelGroupTotalsMax: 2 ** 18,
+  kernelGroupTotalsMax: 2 ** 20,
   kernelTotalsMax: 4_000_000,
+  /** The kernel's memory never shrinks. So beyond this many totals of a group, each needs so many bytes of free query memory. */
+  kernelGroupTotalsMin: 65_536,
+  kernelTotalBytes: 512,
   /** Buckets in local time are listed first. The operators take more of them. */
   listedBucketsMax: 8192,
   /** Rows in memory, and those that may repeat a point, are copied, one series at a time. File order streams more than this many. */

@@ -62,7 +62,7 @@ test.each(SEEDS)(
       return random.below(8) === 0 ? null : part.apply(this, range)
     })
     onTestFinished(() => reads.mockRestore())
-    const lookedUp = { locatedSeriesMin: Number.POSITIVE_INFINITY }
+    const lookedUp = { walkedSeriesMin: Number.POSITIVE_INFINITY }
     for (const readLimits of [{ ...BY_PAGES, ...lookedUp }, { pagedShareMax: 0, ...lookedUp }, {}]) {
       db = await db.reopen({ readLimits, columnCacheBytesMax: 2 ** 19 })
       await db.write(late)

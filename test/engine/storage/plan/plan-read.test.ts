@@ -41,7 +41,7 @@ function caseOf({ request, groups, sources, memory, blocks }: Changes): [Aggrega
     rowLimitPerGroup: 0,
   }
   const bytes = { byteCount: 24 * MIB, firstFieldBytes: 24 * MIB, groupBytesMax: 24 * MIB }
-  const stored = { sourceCount: 2, rowCount: 2e6, copiedRowCount: 0, storedRange: RANGE }
+  const stored = { sourceCount: 2, rowCount: 2e6, copiedRowCount: 0, memoryRowCount: 0, storedRange: RANGE }
   return [
     { ...scan, calls: callsOf('mean'), needsTimes: false, window: null, ...request },
     {
@@ -95,17 +95,12 @@ test.each<[string, Changes, string]>([
     'file-order',
   ],
   ['a million short series', { groups: { seriesCount: 1e6 } }, 'file-order'],
-  ['short-lived series', SHORT_LIVED, 'blocks'],
-  ['a limit on short-lived series', { ...SHORT_LIVED, request: { rowLimitPerGroup: 1 } }, 'blocks'],
+  ['short-lived series', SHORT_LIVED, 'file-order'],
+  ['a limit on short-lived series', { ...SHORT_LIVED, request: { rowLimitPerGroup: 1 } }, 'file-order'],
   [
     'short-lived series in files too large to go through',
     { ...SHORT_LIVED, sources: { rowCount: 15_000, fileRowCount: 1e8 } },
     'file-order',
-  ],
-  [
-    'a limit on short-lived series with long strings',
-    { ...SHORT_LIVED, request: { rowLimitPerGroup: 1 }, blocks: SHARED },
-    'first-rows',
   ],
   ['a field with two types', { sources: { hasMixedTypes: true } }, 'file-order'],
   ['a small limit', { request: { rowLimitPerGroup: 1 } }, 'first-rows'],
@@ -167,7 +162,9 @@ test.each<[string, Changes, string]>([
     'file-order',
   ],
   ['a spread', { request: { calls: callsOf('spread') } }, 'kernel'],
-  ['short-lived series', SHORT_LIVED, 'kernel'],
+  ['short-lived series', SHORT_LIVED, 'file-order'],
+  ['a short range of small files', { sources: { rowCount: 6000, fileRowCount: 1e5 } }, 'file-order'],
+  ['a short range of large files', { sources: { rowCount: 6000 } }, 'kernel'],
   ['many long series', { groups: { seriesCount: 5000 }, sources: { fileRowCount: 4e6 } }, 'kernel'],
   ['many short series in large files', { groups: { seriesCount: 1e5 }, sources: { fileRowCount: 1e8 } }, 'file-order'],
 ])('an aggregate with %s', (_, changes, kind) => {
