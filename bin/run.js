@@ -28,7 +28,7 @@ if (fault !== null) {
 }
 
 // The shares of src/engine/domain/work/thread-pool.ts need this size. With fewer threads, queries could stop the write-ahead log.
-process.env.UV_THREADPOOL_SIZE = String(Math.max(32, Number.parseInt(process.env.UV_THREADPOOL_SIZE, 10) || 0))
+process.env.UV_THREADPOOL_SIZE = String(Math.max(26, Number.parseInt(process.env.UV_THREADPOOL_SIZE, 10) || 0))
 
 fillUserFacts(process.env)
 const load = require('./load-bundle.js').loadBundle()

@@ -16,7 +16,7 @@ import {
 } from '../engine/index.js'
 
 /** Folders that a first start leaves empty when it is cut off. */
-const OUR_FOLDERS = new Set(['data', 'meta', 'wal', 'tmp', 'tmp.writer', 'tmp.spare'])
+const OUR_FOLDERS = new Set(['data', 'meta', 'wal'])
 const NOBODYS_NAMES = /^(lost\+found|removal|reserve(\.\d+)?)$/
 
 const PROGRAMS: readonly { readonly name: string; readonly files: readonly string[] }[] = [

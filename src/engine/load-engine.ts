@@ -1,6 +1,6 @@
 /**
- * Loads the parts that need DuckDB only when they are first used. Loading most of the engine's modules and the native
- * library takes 0.1 s, a third of the whole time of a command that only talks to a server.
+ * Loads the large parts of the engine only when they are first used. Loading most of its modules and the native
+ * libraries takes 0.1 s, a third of the whole time of a command that only talks to a server.
  */
 
 import type { ColumnType } from './domain/columns/column.js'

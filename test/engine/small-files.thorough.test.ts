@@ -2,7 +2,6 @@ import { copyFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync }
 import path from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
 import { filesBelow } from '../../src/engine/domain/disk/files-below.js'
-import { Duckdb } from '../../src/engine/duckdb/duckdb.js'
 import { Registry } from '../../src/engine/registry/registry.js'
 import { Storage } from '../../src/engine/storage/storage.js'
 import { openAt, openTestEngine, type TestEngine } from './open-test-engine.js'
@@ -25,8 +24,7 @@ async function writeWeeks(count: number): Promise<string[]> {
   return db.engine.observe.inspection.files().map(({ file }) => path.join(db.dataDir, 'data', file.path))
 }
 
-test('small files are flushed, merged and read without DuckDB, strings too', async () => {
-  const calls = (['run', 'stream', 'collect'] as const).map((name) => vi.spyOn(Duckdb.prototype, name))
+test('small files are flushed, merged and read, strings too', async () => {
   await writeWeeks(3)
   await db.write('m,host=a s="again" 0\nm,host=b v=7 5')
   await db.engine.requireFiles().compact()
@@ -37,7 +35,6 @@ test('small files are flushed, merged and read without DuckDB, strings too', asy
     'm | time=5 host=b s=null v=7',
   ])
   expect(await db.ask('SELECT count(s) FROM m')).toEqual(['m | time=0 count=3'])
-  for (const call of calls) expect(call).not.toHaveBeenCalled()
 })
 
 test('last() and LIMIT open only the files that they need', async () => {

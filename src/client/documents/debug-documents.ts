@@ -181,13 +181,6 @@ export interface DebugRead extends DebugTable {
   readonly storage?: string
 }
 
-export interface DebugSql {
-  readonly text: string
-  readonly rows: number
-  /** Time until its last row, including the work on earlier rows. */
-  readonly ms: number
-}
-
 /** How storage has read a measurement; see docs/internals/reading.md. */
 export interface DebugWay {
   readonly measurement: string
@@ -201,8 +194,8 @@ export interface DebugAnalysis {
   readonly rows: number
   readonly series: number
   readonly ways: readonly DebugWay[]
-  /** Empty when columns were read without SQL. */
-  readonly sql: readonly DebugSql[]
+  /** Always empty. A schema keeps its keys. */
+  readonly sql: readonly never[]
   readonly error: string | null
 }
 

@@ -68,7 +68,7 @@ EXIT CODES
       max: 64,
       helpValue: 'N',
       summary:
-        'Merge this many shard groups at the same time; a server allows as many as its query engine has threads, at most 4.',
+        'Merge this many shard groups at the same time; a server allows one for each core and each 512m of memory.limit, at most 4.',
     }),
     wait: Flags.boolean({
       summary: 'Wait until the merges are done: with --yes the new ones, else those that run now.',

@@ -11,7 +11,7 @@ import type { DebugAnalysis, DebugRead, DebugPlan as Plan } from '../../client/d
 import { STORE_SECTIONS } from '../../client/sections/sections.js'
 
 export default class DebugPlan extends BaseCommand {
-  static override summary = 'Show how a statement would run: tree, reads, files, and with --analyze SQL and times'
+  static override summary = 'Show how a statement would run: tree, reads, files, and with --analyze its times'
   static override description = `--analyze runs the SELECT and discards its rows.
 With --flux, it shows the steps of a script, and which of them are pushed down into storage. It never runs to().
 
@@ -27,7 +27,7 @@ EXIT CODES
   static override flags = {
     ...targetFlags,
     ...databaseFlags,
-    analyze: Flags.boolean({ summary: 'Run the SELECT and show the way of each read, SQL and times.' }),
+    analyze: Flags.boolean({ summary: 'Run the SELECT and show the way of each read, and the times.' }),
     flux: Flags.boolean({ exclusive: ['tree'], summary: 'The statement is a Flux script.' }),
     tree: Flags.boolean({ summary: 'Print the syntax tree as well.' }),
   }
@@ -79,14 +79,11 @@ function renderRead(read: DebugRead): string {
   ].join('\n')
 }
 
-function renderAnalysis({ planning_ms, running_ms, rows, series, ways, sql, error }: DebugAnalysis): string {
+function renderAnalysis({ planning_ms, running_ms, rows, series, ways, error }: DebugAnalysis): string {
   return [
     `planned in ${planning_ms.toFixed(1)} ms, ran in ${running_ms.toFixed(1)} ms: ${rows} rows in ${series} series`,
     ...(error === null ? [] : [`✗ ${error}`]),
     ...ways.map(({ measurement, way, reason }) => `way  ${way} for ${measurement}: ${reason}`),
-    ...(sql.length === 0 && ways.every(({ way }) => !STORE_SECTIONS.some(({ key }) => way.startsWith(key)))
-      ? ['read without SQL']
-      : sql.map(({ text, rows, ms }) => `SQL  ${rows} rows in ${ms.toFixed(1)} ms\n${indent(text)}`)),
   ].join('\n')
 }
 

@@ -1,12 +1,6 @@
 /** Describes how a statement or a Flux script would read the data. With `analyze` it also runs and measures it. */
 
-import type {
-  DebugAnalysis,
-  DebugDocuments,
-  DebugParams,
-  DebugSql,
-  DebugWay,
-} from '../../client/documents/debug-documents.js'
+import type { DebugAnalysis, DebugDocuments, DebugParams, DebugWay } from '../../client/documents/debug-documents.js'
 import { toSnakeNames } from '../../client/documents/read-shape.js'
 import { measureSections, STORE_SECTIONS } from '../../client/sections/sections.js'
 import { formatTime, HyperbyteError, loadFlux, NO_LIMITS, type QueryRequest } from '../../engine/index.js'
@@ -109,15 +103,10 @@ async function makeFluxPlan(
 }
 
 function watchReads() {
-  const sql: DebugSql[] = []
   const ways: DebugWay[] = []
   const startMs = performance.now()
-  const observers: Pick<QueryRequest, 'onPlan' | 'onSql'> = {
+  const observers: Pick<QueryRequest, 'onPlan'> = {
     onPlan: ({ table, kind, reason }) => ways.push({ measurement: table.measurement, way: kind, reason }),
-    onSql: (text) => {
-      const beganMs = performance.now()
-      return (rowCount) => sql.push({ text, rows: rowCount, ms: performance.now() - beganMs })
-    },
   }
-  return { observers, finish: () => ({ running_ms: performance.now() - startMs, ways, sql }) }
+  return { observers, finish: () => ({ running_ms: performance.now() - startMs, ways, sql: [] }) }
 }

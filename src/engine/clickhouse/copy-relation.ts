@@ -5,7 +5,7 @@
 
 import { rangeSetOf } from '../domain/range-set.js'
 import { floorToInterval, type TimeRange } from '../domain/time-range.js'
-import type { ColumnChunk } from '../duckdb/column-reader.js'
+import type { ColumnChunk } from '../duckdb/append-rows.js'
 import type { SeriesTable } from '../metadata/series/series-table.js'
 import type { GroupRows, ScanField } from '../query/scan.js'
 import type { DatabaseRuntime } from '../state/database-runtime.js'

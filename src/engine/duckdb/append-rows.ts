@@ -1,63 +1,71 @@
-/** Appends columns to a table of DuckDB. */
+/**
+ * Appends typed arrays in bulk to an in-memory table of DuckDB, one vector at a time. This takes about 10 ns per value, while appending
+ * single values takes microseconds each. The arrays stay the caller's.
+ */
 
 import type { DuckDBConnection } from '@duckdb/node-api'
-import type { ColumnType } from '../domain/columns/column.js'
-import type { CallSlots } from './call-slots.js'
-import { ColumnAppender, PartAppender } from './column-appender.js'
+import type { Vector } from '@duckdb/node-bindings'
+import { type Column, type ColumnType, isValid, validityWordCount } from '../domain/columns/column.js'
+import { duckdbBindings, duckdbLibrary } from './duckdb-library.js'
 import { SQL_TYPE } from './sql-type.js'
 
-/** The most columns that DuckDB gets at once. They take about 10 ms of the event loop. */
-const PART_COLUMNS_MAX = 256
+export const VECTOR_ROWS = 2048
 
-interface Appending {
-  readonly connection: DuckDBConnection
-  readonly slots: CallSlots
-  readonly isOneTransaction: boolean
-  readonly pause: () => Promise<void>
-  readonly work: (appender: ColumnAppender) => Promise<void>
+export interface ColumnChunk {
+  readonly rowCount: number
+  readonly columns: readonly Column[]
 }
 
-interface TablePart {
+export interface Appending {
   readonly table: string
   readonly types: readonly ColumnType[]
+  /** The appender is flushed after each part, so it holds no more than one. */
+  readonly parts: AsyncIterable<readonly ColumnChunk[]>
 }
 
-export async function appendRows(appending: Appending, whole: TablePart): Promise<void> {
-  if (appending.isOneTransaction) await run(appending, 'BEGIN')
-  if (whole.types.length <= PART_COLUMNS_MAX) await appendTo(appending, [whole])
-  else await appendInParts(appending, whole)
-  if (appending.isOneTransaction) await run(appending, 'COMMIT')
-}
+/** DuckDB takes validity in words of 64 bits. */
+const VALIDITY = new Uint32Array(VECTOR_ROWS / 32)
 
-function run({ connection, slots }: Appending, sql: string): Promise<unknown> {
-  return slots.run(() => connection.run(sql))
-}
-
-async function appendTo({ connection, pause, work }: Appending, tables: readonly TablePart[]): Promise<void> {
-  const parts: PartAppender[] = []
+export async function appendRows(connection: DuckDBConnection, { table, types, parts }: Appending): Promise<void> {
+  const library = duckdbLibrary()
+  const vectors = library.DuckDBDataChunk.create(types.map((type) => library[SQL_TYPE[type]]))
+  const appender = await connection.createAppender(table)
   try {
-    for (const { table, types } of tables) parts.push(new PartAppender(await connection.createAppender(table), types))
-    const appender = new ColumnAppender(parts, pause)
-    await work(appender)
-    await appender.flush()
-  } catch (error) {
-    for (const part of parts) part.discard()
-    throw error
+    for await (const chunks of parts) {
+      for (const { rowCount, columns } of chunks) {
+        for (let start = 0; start < rowCount; start += VECTOR_ROWS) {
+          const count = Math.min(VECTOR_ROWS, rowCount - start)
+          vectors.reset()
+          for (const [i, column] of columns.entries())
+            fillVector(duckdbBindings().data_chunk_get_vector(vectors.chunk, i), column, start, count)
+          vectors.rowCount = count
+          appender.appendDataChunk(vectors)
+        }
+      }
+      appender.flushSync()
+    }
+  } finally {
+    try {
+      appender.closeSync()
+    } catch {
+      // All rows are flushed, or the caller gets the first error. This one says only that the transaction has failed.
+    }
   }
-  for (const part of parts) part.close()
 }
 
-/** Appends to several tables with fewer columns. DuckDB then joins them side by side on a thread of its own. */
-async function appendInParts(appending: Appending, { table, types }: TablePart): Promise<void> {
-  const parts: TablePart[] = []
-  for (let from = 0; from < types.length; from += PART_COLUMNS_MAX) {
-    const part = { table: `${table}_part${parts.length}`, types: types.slice(from, from + PART_COLUMNS_MAX) }
-    const columns = part.types.map((type, i) => `c${from + i} ${SQL_TYPE[type]}`)
-    await run(appending, `CREATE TABLE ${part.table} (${columns.join(', ')})`)
-    parts.push(part)
+/** `start` is a multiple of `VECTOR_ROWS`. */
+function fillVector(vector: Vector, { values, validity }: Column, start: number, count: number): void {
+  const duckdb = duckdbBindings()
+  if (validity !== null) {
+    VALIDITY.set(validity.subarray(start / 32, validityWordCount(start + count)))
+    duckdb.vector_ensure_validity_writable(vector)
+    duckdb.copy_data_to_vector_validity(vector, 0, VALIDITY.buffer, 0, 8 * Math.ceil(count / 64))
   }
-  await appendTo(appending, parts)
-  const names = parts.map((part) => part.table)
-  await run(appending, `INSERT INTO ${table} SELECT * FROM ${names.join(' POSITIONAL JOIN ')}`)
-  for (const name of names) await run(appending, `DROP TABLE ${name}`)
+  if (ArrayBuffer.isView(values)) {
+    const { buffer, byteOffset, BYTES_PER_ELEMENT: size } = values
+    duckdb.copy_data_to_vector(vector, 0, buffer as ArrayBuffer, byteOffset + start * size, count * size)
+    return
+  }
+  for (let row = 0; row < count; row++)
+    if (isValid(validity, start + row)) duckdb.vector_assign_string_element(vector, row, values[start + row])
 }

@@ -9,11 +9,13 @@
 
 import type { EndSignal } from '../domain/work/ending.js'
 
+/** The size of libuv's pool in a SQL process. */
+export const CALL_COUNT_MAX = 6
 const TRIAL_MS = 200
 
 export interface CallOptions {
   /** Ends the wait. */
-  readonly signal?: EndSignal | null
+  readonly signal?: EndSignal
   /** The call is known to be long. */
   readonly isLong?: boolean
   /** Called when the call has outlasted its trial. */

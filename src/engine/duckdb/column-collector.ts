@@ -7,12 +7,11 @@ import type { DuckDBDataChunk } from '@duckdb/node-api'
 import { type Column, type ColumnType, validityWordCount } from '../domain/columns/column.js'
 import { emptyColumn } from '../domain/columns/empty-column.js'
 import { orBits, setBits } from '../domain/columns/validity-bits.js'
-import { ColumnReader } from './column-reader.js'
+import { copyVector } from './column-reader.js'
 
 export class ColumnCollector {
   readonly #types: readonly ColumnType[]
   readonly #rowCountMax: number
-  readonly #reader = new ColumnReader([])
   #columns: readonly Column[] = []
   rowCount = 0
 
@@ -43,7 +42,7 @@ export class ColumnCollector {
 
   #addVector(column: Column, chunk: DuckDBDataChunk, index: number, at: number): Column {
     const { rowCount } = chunk
-    const added = this.#reader.readInto(chunk, index, column.values, at)
+    const added = copyVector(chunk, index, column.values, at)
     if (added === null && column.validity === null) return column
     const validity = column.validity ?? fullValidity(this.#rowCountMax, at)
     if (added === null) setBits(validity, at, rowCount)
@@ -53,7 +52,7 @@ export class ColumnCollector {
 }
 
 /** An array of strings starts empty, because strings are pushed. */
-export function roomFor(type: ColumnType, rowCount: number): Column {
+function roomFor(type: ColumnType, rowCount: number): Column {
   return emptyColumn(type, type === 'string' ? 0 : rowCount)
 }
 

@@ -1,6 +1,5 @@
 /**
- * Converts DuckDB vectors to our columns. Each result has its own reader. The bytes of a chunk are copied, so the chunk
- * may be freed.
+ * Copies the values of DuckDB's vectors into arrays, so that their chunk may be freed.
  *
  * Vector layouts (DuckDB C API): values of fixed width are stored one after the other. Validity is in 64-bit words,
  * where bit 1 = valid. A string has 16 bytes: | length u32 | 12 bytes inline, or 4 bytes prefix and a pointer |.
@@ -8,123 +7,81 @@
 
 import type { DuckDBDataChunk } from '@duckdb/node-api'
 import type { Vector } from '@duckdb/node-bindings'
-import {
-  type Column,
-  type ColumnType,
-  type ColumnValues,
-  isValid,
-  validityWordCount,
-} from '../domain/columns/column.js'
+import { type ColumnType, type ColumnValues, isValid, validityWordCount } from '../domain/columns/column.js'
 import { duckdbBindings } from './duckdb-library.js'
 
-export interface ColumnChunk {
-  readonly rowCount: number
-  readonly columns: readonly Column[]
+const STRING_BYTES = 16
+const INLINE_STRING_BYTES_MAX = 12
+const DECODER = new TextDecoder('utf-8', { ignoreBOM: true })
+
+/** The values of a column. Those of SMALLINT, INTEGER and FLOAT columns go into the narrower arrays. */
+export type CollectedValues = ColumnValues[ColumnType] | Int16Array | Int32Array | Float32Array
+
+/**
+ * Copies the rows `[from, to)` of one vector into an array of the same type with enough room. Strings are pushed, and other
+ * values are stored from `at` on. Returns the bitmap of the whole vector.
+ */
+export function copyVector(
+  chunk: DuckDBDataChunk,
+  index: number,
+  values: CollectedValues,
+  at: number,
+  from = 0,
+  to = chunk.rowCount,
+): Uint32Array | null {
+  const rowCount = chunk.rowCount
+  const vector = duckdbBindings().data_chunk_get_vector(chunk.chunk, index)
+  const valueBytes = Array.isArray(values) ? STRING_BYTES : values.BYTES_PER_ELEMENT
+  const bytes = duckdbBindings().vector_get_data(vector, rowCount * valueBytes)
+  const validity = readValidity(vector, rowCount)
+  if (Array.isArray(values)) {
+    for (const text of readStrings(vector, bytes, validity, from, to)) values.push(text)
+  } else {
+    new Uint8Array(values.buffer, values.byteOffset).set(
+      bytes.subarray(from * valueBytes, to * valueBytes),
+      at * valueBytes,
+    )
+  }
+  return validity
 }
 
-const VALUE_BYTES = { float: 8, integer: 8, unsigned: 8, time: 8, boolean: 1, string: 16 } satisfies Record<
-  ColumnType,
-  number
->
-
-const INLINE_STRING_BYTES_MAX = 12
-
-/** The values of a column. Those of TINYINT, SMALLINT, INTEGER and FLOAT columns go into the narrower arrays. */
-export type CollectedValues = ColumnValues[ColumnType] | Int8Array | Int16Array | Int32Array | Float32Array
-
-export class ColumnReader {
-  readonly #types: readonly ColumnType[]
-  readonly #decoder = new TextDecoder('utf-8', { ignoreBOM: true })
-
-  constructor(types: readonly ColumnType[]) {
-    this.#types = types
-  }
-
-  read(chunk: DuckDBDataChunk): ColumnChunk {
-    const rowCount = chunk.rowCount
-    return { rowCount, columns: this.#types.map((type, i) => this.#readVector(chunk, i, type, rowCount)) }
-  }
-
-  #readVector(chunk: DuckDBDataChunk, index: number, type: ColumnType, rowCount: number): Column {
-    const vector = duckdbBindings().data_chunk_get_vector(chunk.chunk, index)
-    const bytes = duckdbBindings().vector_get_data(vector, rowCount * VALUE_BYTES[type])
-    const validity = readValidity(vector, rowCount)
-    switch (type) {
-      case 'float':
-        return { type, validity, values: new Float64Array(copyBuffer(bytes)) }
-      case 'integer':
-        return { type, validity, values: new BigInt64Array(copyBuffer(bytes)) }
-      case 'time':
-        return { type, validity, values: new BigInt64Array(copyBuffer(bytes)) }
-      case 'unsigned':
-        return { type, validity, values: new BigUint64Array(copyBuffer(bytes)) }
-      case 'boolean':
-        return { type, validity, values: new Uint8Array(copyBuffer(bytes)) }
-      case 'string':
-        return { type, validity, values: this.#readStrings(vector, bytes, validity, 0, rowCount) }
+function readStrings(
+  vector: Vector,
+  bytes: Uint8Array,
+  validity: Uint32Array | null,
+  from: number,
+  to: number,
+): string[] {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+  const values = new Array<string>(to - from)
+  let decodedRow = -1
+  for (let row = from; row < to; row++) {
+    if (!isValid(validity, row)) {
+      values[row - from] = ''
+      continue
     }
-  }
-
-  /**
-   * Copies the rows `[from, to)` of one vector into an array of the same type with enough room. Strings are pushed, and other
-   * values are stored from `at` on. Returns the bitmap of the whole vector.
-   */
-  readInto(
-    chunk: DuckDBDataChunk,
-    index: number,
-    values: CollectedValues,
-    at: number,
-    from = 0,
-    to = chunk.rowCount,
-  ): Uint32Array | null {
-    const rowCount = chunk.rowCount
-    const vector = duckdbBindings().data_chunk_get_vector(chunk.chunk, index)
-    const valueBytes = Array.isArray(values) ? VALUE_BYTES.string : values.BYTES_PER_ELEMENT
-    const bytes = duckdbBindings().vector_get_data(vector, rowCount * valueBytes)
-    const validity = readValidity(vector, rowCount)
-    if (Array.isArray(values)) {
-      for (const text of this.#readStrings(vector, bytes, validity, from, to)) values.push(text)
-    } else {
-      new Uint8Array(values.buffer, values.byteOffset).set(
-        bytes.subarray(from * valueBytes, to * valueBytes),
-        at * valueBytes,
-      )
+    const at = row * STRING_BYTES
+    // Tags come in runs, and comparing is much faster than decoding.
+    if (decodedRow >= 0 && isSameString(view, at, decodedRow * STRING_BYTES)) {
+      values[row - from] = values[decodedRow - from]
+      continue
     }
-    return validity
+    decodedRow = row
+    const length = view.getUint32(at, true)
+    values[row - from] = DECODER.decode(
+      length <= INLINE_STRING_BYTES_MAX
+        ? bytes.subarray(at + 4, at + 4 + length)
+        : (duckdbBindings().vector_get_string_data(vector, row) as Uint8Array),
+    )
   }
-
-  #readStrings(vector: Vector, bytes: Uint8Array, validity: Uint32Array | null, from: number, to: number): string[] {
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-    const values = new Array<string>(to - from)
-    let decodedRow = -1
-    for (let row = from; row < to; row++) {
-      if (validity !== null && (validity[row >>> 5] & (1 << (row & 31))) === 0) {
-        values[row - from] = ''
-        continue
-      }
-      const at = row * 16
-      // Tags come in runs, and comparing is much faster than decoding.
-      if (decodedRow >= 0 && isSameString(view, at, decodedRow * 16)) {
-        values[row - from] = values[decodedRow - from]
-        continue
-      }
-      decodedRow = row
-      const length = view.getUint32(at, true)
-      values[row - from] = this.#decoder.decode(
-        length <= INLINE_STRING_BYTES_MAX
-          ? bytes.subarray(at + 4, at + 4 + length)
-          : (duckdbBindings().vector_get_string_data(vector, row) as Uint8Array),
-      )
-    }
-    return values
-  }
+  return values
 }
 
 /** Adds the length of each string of one vector to its row, without reading the strings. */
 export function addStringBytes(chunk: DuckDBDataChunk, index: number, bytesByRow: Float64Array): void {
   const { rowCount } = chunk
   const vector = duckdbBindings().data_chunk_get_vector(chunk.chunk, index)
-  const words = new Uint32Array(copyBuffer(duckdbBindings().vector_get_data(vector, rowCount * VALUE_BYTES.string)))
+  const words = new Uint32Array(copyBuffer(duckdbBindings().vector_get_data(vector, rowCount * STRING_BYTES)))
   const validity = readValidity(vector, rowCount)
   for (let row = 0; row < rowCount; row++) if (isValid(validity, row)) bytesByRow[row] += words[4 * row]
 }

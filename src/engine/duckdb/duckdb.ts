@@ -1,7 +1,6 @@
 /**
- * DuckDB for storage: one in-memory instance that may use only the data directory, a pool of connections, and results
- * as typed arrays. SQL comes from our compilers, or has passed the checks of ../sql-query. quote-sql.ts quotes identifiers, and
- * user values are bound. Every statement goes through `prepare`, which refuses several statements in one text.
+ * The DuckDB of a SQL process: one in-memory instance that may use only the data directory, and a pool of connections. It ends with its
+ * process. Users' statements have passed the checks of ../sql-query. Each goes through `prepare`, which refuses several in one text.
  */
 
 import type {
@@ -11,15 +10,10 @@ import type {
   DuckDBPreparedStatement,
   DuckDBResult,
 } from '@duckdb/node-api'
-import type { ColumnType } from '../domain/columns/column.js'
 import { HyperbyteError } from '../domain/errors.js'
 import type { EndSignal } from '../domain/work/ending.js'
-import { QUERY_CALL_COUNT_MAX } from '../domain/work/thread-pool.js'
-import { appendRows } from './append-rows.js'
-import { CallSlots } from './call-slots.js'
-import type { ColumnAppender } from './column-appender.js'
-import type { ColumnCollector } from './column-collector.js'
-import { type ColumnChunk, ColumnReader } from './column-reader.js'
+import { type Appending, appendRows } from './append-rows.js'
+import { CALL_COUNT_MAX, CallSlots } from './call-slots.js'
 import { createDuckdb } from './duckdb-library.js'
 import { literalPath } from './literal-path.js'
 import { quoteString } from './quote-sql.js'
@@ -42,41 +36,24 @@ const LIMIT_RESULT_BUFFER = "SET SESSION max_streaming_buffer_size = '1MB'"
 /** After so many slow chunks in a row, a result waits like a long statement. A single one may be due to a busy machine. */
 const SLOW_FETCH_COUNT_MAX = 2
 
-/**
- * Called when a statement begins. The function it returns is called when the statement ends, even with an error, and
- * gets the number of returned rows.
- */
-export type SqlListener = (sql: string) => (rowCount: number) => void
-
-export type SqlValue = bigint | number | string | boolean
-
 /** Binds the values of a statement and starts it. */
 export type StartStatement = (prepared: DuckDBPreparedStatement) => Promise<DuckDBResult>
 
 export class Duckdb {
   readonly memoryBytesMax: number
-  readonly threadCount: number
-  readonly #options: DuckdbOptions
-  readonly #slots: CallSlots
-  #instance: Promise<DuckDBInstance> | null = null
+  readonly #instance: DuckDBInstance
+  readonly #slots = new CallSlots(CALL_COUNT_MAX)
   readonly #idle: DuckDBConnection[] = []
-  readonly #busy = new Set<DuckDBConnection>()
-  #connectingCount = 0
-  #idleWaiters: (() => void)[] = []
-  #isClosed = false
-  /** The key is the signal that ends the query. */
-  readonly #listeners = new WeakMap<EndSignal, SqlListener>()
+  #busyCount = 0
 
-  private constructor(options: DuckdbOptions) {
-    this.memoryBytesMax = Math.max(64, Math.floor(options.memoryBytesMax / 2 ** 20)) * 2 ** 20
-    this.threadCount = options.threads
-    this.#options = options
-    this.#slots = new CallSlots(QUERY_CALL_COUNT_MAX)
+  private constructor(instance: DuckDBInstance, memoryBytesMax: number) {
+    this.#instance = instance
+    this.memoryBytesMax = memoryBytesMax
   }
 
-  /** The first statement loads the library and creates the instance, which takes 0.1 s. */
   static async open(options: DuckdbOptions): Promise<Duckdb> {
-    return new Duckdb(options)
+    const memoryMib = Math.max(64, Math.floor(options.memoryBytesMax / 2 ** 20))
+    return new Duckdb(await createInstance(options, memoryMib), memoryMib * 2 ** 20)
   }
 
   /** Runs one statement and drops its result. */
@@ -99,50 +76,24 @@ export class Duckdb {
   }
 
   /**
-   * Returns the rows of a query as chunks of columns, with at most 2048 rows each. A chunk is made when it is fetched,
-   * so rows that a slow reader has not asked for take no memory. Columns must be BIGINT, TIMESTAMP_NS, UBIGINT, DOUBLE,
-   * BOOLEAN or VARCHAR, as in `types`. The arrays are copies that belong to the caller.
-   *
-   * Throws `query-interrupted` when `signal` aborts, and `limit-exceeded` when the query needs more memory than it may
-   * have.
-   */
-  async *stream(
-    sql: string,
-    values: readonly SqlValue[],
-    types: readonly ColumnType[],
-    signal: EndSignal | null,
-  ): AsyncGenerator<ColumnChunk> {
-    const reader = new ColumnReader(types)
-    for await (const chunk of this.chunks(sql, startWith(values), signal)) yield reader.read(chunk)
-  }
-
-  /** Adds all rows of a query to the collector, which must have room for them. */
-  async collect(sql: string, values: readonly SqlValue[], collector: ColumnCollector): Promise<void> {
-    for await (const chunk of this.chunks(sql, startWith(values), null)) collector.add(chunk)
-  }
-
-  /**
    * Returns DuckDB's own chunks. The caller must copy what it needs from a chunk before it asks for the next one. `setting` is a
    * SET VARIABLE for the same connection. It runs first, because DuckDB reads variables while it prepares a statement. A
    * connection that has had another `timeZone` than UTC is closed, so that no other statement gets that zone.
-   * A statement with a `signal` must only read, because it may be started twice: see call-slots.ts.
+   * The statement must only read, because it may be started twice: see call-slots.ts.
+   *
+   * Throws `query-interrupted` when `signal` aborts, and `limit-exceeded` when the statement needs more memory than it may have.
    */
   async *chunks(
     sql: string,
     start: StartStatement,
-    signal: EndSignal | null,
+    signal: EndSignal,
     setting = '',
     timeZone = 'UTC',
   ): AsyncGenerator<DuckDBDataChunk> {
-    if (signal?.aborted) throw interrupted()
-    const tellEnd = signal === null ? undefined : this.#listeners.get(signal)?.(sql)
-    let rowCount = 0
-    const connection = await this.#take().catch((error) => {
-      tellEnd?.(0)
-      throw this.explain(error)
-    })
+    if (signal.aborted) throw interrupted()
+    const connection = await this.#take()
     const { interrupt, stopInterrupting } = interruptsOf(connection)
-    signal?.addEventListener('abort', interrupt)
+    signal.addEventListener('abort', interrupt)
     let prepared: DuckDBPreparedStatement | undefined
     let result: DuckDBResult | undefined
     let isAtEnd = false
@@ -162,13 +113,12 @@ export class Duckdb {
       return await result.fetchChunk()
     }
     try {
-      let chunk = await (signal === null ? this.#slots.run(begin) : this.#beginOnTrial(begin, connection, signal))
+      let chunk = await this.#beginOnTrial(begin, connection, signal)
       let slowFetchCount = 0
       const onLong = (): void => void slowFetchCount++
       while (chunk !== null && chunk.rowCount > 0) {
-        rowCount += chunk.rowCount
         yield chunk
-        if (signal?.aborted) throw interrupted()
+        if (signal.aborted) throw interrupted()
         const countBefore = slowFetchCount
         const isLong = slowFetchCount >= SLOW_FETCH_COUNT_MAX
         chunk = await this.#slots.run(() => result!.fetchChunk(), { signal, isLong, onLong })
@@ -176,17 +126,16 @@ export class Duckdb {
       }
       isAtEnd = true
     } catch (error) {
-      if (signal?.aborted) throw interrupted(error)
-      throw this.#withMemoryAdvice(error, 1)
+      if (signal.aborted) throw interrupted(error)
+      throw this.explain(error, 1)
     } finally {
-      signal?.removeEventListener('abort', interrupt)
+      signal.removeEventListener('abort', interrupt)
       stopInterrupting()
       // Otherwise the result keeps its buffers until it is collected.
       closeResult()
       prepared?.destroySync()
       // Closing the connection of a failed statement ends its transaction.
       this.#give(connection, isAtEnd && timeZone === 'UTC')
-      tellEnd?.(rowCount)
     }
   }
 
@@ -213,43 +162,13 @@ export class Duckdb {
     return await this.#slots.run(begin, { signal, isLong: true })
   }
 
-  /** Calls `listener` with each statement that `stream` runs with `signal`, as long as the signal exists. */
-  onStatement(signal: EndSignal, listener: SqlListener): void {
-    this.#listeners.set(signal, listener)
-  }
-
-  /**
-   * Gives `work` an appender to the table. The appender calls `pause` every few milliseconds. Afterwards, queries see
-   * the rows. All rows are one transaction. Otherwise each flush of the appender would copy its rows once more to
-   * commit them, on the event loop. For few rows that takes less time than BEGIN and COMMIT.
-   */
-  async append(
-    table: string,
-    types: readonly ColumnType[],
-    pause: () => Promise<void>,
-    work: (appender: ColumnAppender) => Promise<void>,
-    { isOneTransaction = true } = {},
-  ): Promise<void> {
-    await this.#use((connection) =>
-      appendRows({ connection, slots: this.#slots, pause, work, isOneTransaction }, { table, types }),
-    )
-  }
-
-  /** Like `append`, but to a new table. The table exists with all its rows, or not at all. The caller drops it. */
-  async createTable(
-    table: string,
-    columns: string,
-    types: readonly ColumnType[],
-    pause: () => Promise<void>,
-    work: (appender: ColumnAppender) => Promise<void>,
-  ): Promise<void> {
-    await this.run(`CREATE TABLE ${table} (${columns})`)
-    try {
-      await this.append(table, types, pause, work)
-    } catch (error) {
-      await this.dropTable(table)
-      throw error
-    }
+  /** Without one transaction, each flush of the appender copies its rows once more to commit them. A single part needs none. */
+  append(appending: Appending, { isOneTransaction }: { isOneTransaction: boolean }): Promise<void> {
+    return this.#use(async (connection) => {
+      if (isOneTransaction) await this.#slots.run(() => connection.run('BEGIN'))
+      await appendRows(connection, appending)
+      if (isOneTransaction) await this.#slots.run(() => connection.run('COMMIT'))
+    })
   }
 
   /** A drop needs some KiB itself. While other statements hold all memory, it is repeated in the background. */
@@ -262,31 +181,14 @@ export class Duckdb {
     }
   }
 
-  /** Turns DuckDB's lack of memory into `limit-exceeded`, with advice for the client. Returns other errors as they are. */
-  explain(error: unknown): unknown {
-    return this.#withMemoryAdvice(error, 0)
-  }
-
-  /** `ownCount`: the connections that the failed statement still has. */
-  #withMemoryAdvice(cause: unknown, ownCount: number): unknown {
-    if (cause instanceof HyperbyteError || !isOutOfMemory(cause)) return cause
-    return new HyperbyteError('limit-exceeded', memoryAdvice(this.#busy.size - ownCount, this.memoryBytesMax), {
-      cause,
-    })
-  }
-
   /**
-   * Waits for running statements; idempotent. New ones cannot begin meanwhile, because closing a connection with a
-   * running statement would crash the process.
+   * Turns DuckDB's lack of memory into `limit-exceeded`, with advice for the client. Returns other errors as they are.
+   * `ownCount`: the connections that the failed statement still has.
    */
-  async close(): Promise<void> {
-    if (this.#isClosed) return
-    this.#isClosed = true
-    while (this.#busy.size + this.#connectingCount > 0)
-      await new Promise<void>((resolve) => this.#idleWaiters.push(resolve))
-    for (const connection of this.#idle.splice(0)) connection.closeSync()
-    const instance = await this.#instance
-    instance?.closeSync()
+  explain(cause: unknown, ownCount = 0): unknown {
+    if (cause instanceof HyperbyteError || !isOutOfMemory(cause)) return cause
+    const advice = memoryAdvice(this.#busyCount - ownCount, this.memoryBytesMax)
+    return new HyperbyteError('limit-exceeded', advice, { cause })
   }
 
   /** Closes the connection after a failure. That ends its transaction, also when there is no memory for a ROLLBACK. */
@@ -303,27 +205,14 @@ export class Duckdb {
   }
 
   async #take(): Promise<DuckDBConnection> {
-    if (this.#isClosed) throw new HyperbyteError('unavailable', 'the database is closing')
-    this.#connectingCount++
-    try {
-      const connection = this.#idle.pop() ?? (await this.#connect())
-      this.#busy.add(connection)
-      return connection
-    } finally {
-      this.#connectingCount--
-      this.#wakeIfIdle()
-    }
+    const connection = this.#idle.pop() ?? (await this.#connect())
+    this.#busyCount++
+    return connection
   }
 
-  async #connect(): Promise<DuckDBConnection> {
-    this.#instance ??= createInstance(this.#options, this.memoryBytesMax / 2 ** 20).catch((error) => {
-      // The next statement tries again.
-      this.#instance = null
-      throw error
-    })
-    const instance = await this.#instance
-    return await this.#slots.run(async () => {
-      const connection = await instance.connect()
+  #connect(): Promise<DuckDBConnection> {
+    return this.#slots.run(async () => {
+      const connection = await this.#instance.connect()
       try {
         await connection.run(LIMIT_RESULT_BUFFER)
         return connection
@@ -335,14 +224,9 @@ export class Duckdb {
   }
 
   #give(connection: DuckDBConnection, isReusable: boolean): void {
-    this.#busy.delete(connection)
+    this.#busyCount--
     if (isReusable) this.#idle.push(connection)
     else connection.closeSync()
-    this.#wakeIfIdle()
-  }
-
-  #wakeIfIdle(): void {
-    if (this.#busy.size + this.#connectingCount === 0) for (const wake of this.#idleWaiters.splice(0)) wake()
   }
 }
 
@@ -358,7 +242,7 @@ async function createInstance(options: DuckdbOptions, memoryMib: number): Promis
     'SET autoinstall_known_extensions = false',
     'SET autoload_known_extensions = false',
     'SET preserve_insertion_order = true',
-    // An integer that is divided by 0 is NULL. Our compilers and users' statements rely on that.
+    // An integer that is divided by 0 is NULL. Translated statements and those of users rely on that.
     'SET GLOBAL error_on_division_by_zero = false',
     // Users may write a lambda as `x -> x + 1`.
     "SET GLOBAL lambda_syntax = 'ENABLE_SINGLE_ARROW'",
@@ -382,18 +266,10 @@ async function createInstance(options: DuckdbOptions, memoryMib: number): Promis
     // A statement may hit a bug of DuckDB. By default, all later statements would fail too.
     disable_database_invalidation: 'true',
   })
-  try {
-    const connection = await instance.connect()
-    try {
-      for (const setting of settings) await connection.run(setting)
-    } finally {
-      connection.closeSync()
-    }
-    return instance
-  } catch (error) {
-    instance.closeSync()
-    throw error
-  }
+  const connection = await instance.connect()
+  for (const setting of settings) await connection.run(setting)
+  connection.closeSync()
+  return instance
 }
 
 /** DuckDB ignores an interrupt between two steps of a statement, so it is repeated until the statement ends. */
@@ -417,35 +293,16 @@ function isOutOfMemory(error: unknown): boolean {
   return OUT_OF_MEMORY.test(error.message) || isOutOfMemory(error.cause)
 }
 
-function startWith(values: readonly SqlValue[]): StartStatement {
-  return (prepared) => {
-    bindValues(prepared, values)
-    return prepared.stream()
-  }
-}
-
-function bindValues(prepared: DuckDBPreparedStatement, values: readonly SqlValue[]): void {
-  for (let i = 0; i < values.length; i++) {
-    const value = values[i]
-    if (typeof value === 'bigint') {
-      if (value > 0x7fff_ffff_ffff_ffffn) prepared.bindUBigInt(i + 1, value)
-      else prepared.bindBigInt(i + 1, value)
-    } else if (typeof value === 'number') prepared.bindDouble(i + 1, value)
-    else if (typeof value === 'boolean') prepared.bindBoolean(i + 1, value)
-    else prepared.bindVarchar(i + 1, value)
-  }
-}
-
 /** Texts are read a row group at a time, however few rows a query asks for. */
 const LONG_TEXTS_MIB_MIN = 256
 
 function memoryAdvice(otherCount: number, memoryBytesMax: number): string {
-  const lack = 'it needs more memory than the query engine has'
+  const lack = 'the statement needs more memory than SQL has'
   const texts =
     memoryBytesMax < LONG_TEXTS_MIB_MIN * 2 ** 20 ? ` (strings of many kilobytes need ${LONG_TEXTS_MIB_MIN}m)` : ''
   const raise = `or raise duckdb.memory-limit${texts}`
   if (otherCount === 0) return `${lack}: query a shorter time range or fewer series or fields, ${raise}`
-  return `${lack} left next to other queries (see SHOW QUERIES): try again later, query a shorter time range or fewer series or fields, ${raise}`
+  return `${lack} left next to other statements (see SHOW QUERIES): try again later, query a shorter time range or fewer series or fields, ${raise}`
 }
 
 function interrupted(cause?: unknown): HyperbyteError {

@@ -4,7 +4,7 @@ import { rm, statfs } from 'node:fs/promises'
 import path from 'node:path'
 import { COLD_FOLDERS } from '../domain/disk/cold-folders.js'
 import type { DuckdbOptions } from './duckdb.js'
-import { removeSpillFolders, SPILL_FOLDERS } from './spill-folders.js'
+import { removeSpillFolders, SPILL_FOLDER_PREFIX } from './spill-folders.js'
 
 /** Each thread of a query has buffers of its own, which cannot go to disk. */
 const QUERY_THREAD_BYTES_MIN = 32 * 2 ** 20
@@ -25,7 +25,7 @@ export async function prepareSql(settings: DuckdbSettings): Promise<DuckdbOption
   return {
     dataDir: path.join(dataDir, 'data'),
     coldDirs: settings.tier === undefined ? [] : [cache, copies].map((name) => path.join(dataDir, name)),
-    tempDir: path.join(dataDir, SPILL_FOLDERS.sql),
+    tempDir: path.join(dataDir, SPILL_FOLDER_PREFIX),
     memoryBytesMax,
     tempBytesMax: await queryTempBytes(dataDir),
     threads: Math.min(duckdbThreads, Math.ceil(memoryBytesMax / QUERY_THREAD_BYTES_MIN)),

@@ -6,13 +6,13 @@
 import { readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 
-/** A SQL process appends its id to `sql`. */
-export const SPILL_FOLDERS = { queries: 'tmp', sql: 'tmp.sql-' } as const
-const OF_EARLIER_VERSIONS = ['tmp.writer', 'tmp.spare']
+/** A SQL process appends its id. */
+export const SPILL_FOLDER_PREFIX = 'tmp.sql-'
+const OF_EARLIER_VERSIONS = ['tmp', 'tmp.writer', 'tmp.spare']
 
 export async function removeSpillFolders(dataDir: string): Promise<void> {
-  const known = new Set([...Object.values(SPILL_FOLDERS), ...OF_EARLIER_VERSIONS])
   for (const name of await readdir(dataDir)) {
-    if (known.has(name.replace(/-\d+$/, '-'))) await rm(path.join(dataDir, name), { recursive: true, force: true })
+    const isOurs = name.replace(/\d+$/, '') === SPILL_FOLDER_PREFIX || OF_EARLIER_VERSIONS.includes(name)
+    if (isOurs) await rm(path.join(dataDir, name), { recursive: true, force: true })
   }
 }

@@ -1,4 +1,4 @@
-/** Computes a pushed aggregate or selector as the calls of a SELECT, so that rollups, DuckDB and ClickHouse serve it. */
+/** Computes a pushed aggregate or selector as the calls of a SELECT, so that rollups, the kernel and ClickHouse serve it. */
 
 import { HyperbyteError } from '../domain/errors.js'
 import type { MemoryShare } from '../domain/work/memory-budget.js'

@@ -237,7 +237,7 @@ export const ENGINE_COUNTERS = {
   decodedBytes: {
     kind: 'counter',
     metric: 'decoded_bytes_total',
-    text: 'Columns that queries and the warm-up have decoded without DuckDB, at 8 bytes for each row.',
+    text: 'Columns that queries and the warm-up have decoded, at 8 bytes for each row.',
     read: ({ state }) => state.storage.decodedByteCount,
   },
   metadataBytes: {

@@ -204,11 +204,6 @@ export interface QueryRequest {
   readonly observer?: QueryObserver
   /** Absent when the server itself reads the result. */
   readonly reader?: ResultReader | undefined
-  /**
-   * Called with each SQL statement that DuckDB begins for this query. Call the returned function with the number of
-   * rows when the statement ends.
-   */
-  readonly onSql?: (sql: string) => (rowCount: number) => void
   /** A SELECT reads a field that has several types as if it lacked these, unless it has no other. */
   readonly passedTypes?: readonly FieldType[]
   /** `rollups=off`: statements take a rollup for an ordinary view, and lists leave out mapped names. */

@@ -1,7 +1,7 @@
 /**
  * The interface between queries and storage. The query stage turns a statement into scans (series by group, fields,
  * time range, remaining filter) and applies InfluxQL's rules to the returned columns. Storage reads memtables and
- * Parquet files, with DuckDB or from its column cache, and removes duplicates.
+ * Parquet files, and removes duplicates.
  *
  * A scan reads one measurement of one retention policy, or a batch of them if storage offers that. Rows are never objects.
  */

@@ -90,12 +90,10 @@ async function admit(request: FluxRequest, stage: QueryStage, mayWrite: boolean)
     hasCopy: mayWrite,
     needsRows: true,
   }
-  const query = await admitQuery(demands, { database: '', ...request }, stage).catch((error) => {
+  return await admitQuery(demands, { database: '', ...request }, stage).catch((error) => {
     // Too many queries run. Unlike other limits, this one passes.
     throw error.code === 'limit-exceeded' ? new HyperbyteError('unavailable', error.message) : error
   })
-  if (request.onSql !== undefined) stage.watchSql?.(query.ending, request.onSql)
-  return query
 }
 
 function contextOf(

@@ -8,7 +8,6 @@
 
 import { setImmediate } from 'node:timers/promises'
 import { HyperbyteError } from '../domain/errors.js'
-import type { EndSignal } from '../domain/work/ending.js'
 import type { CreateRollup, SelectStatement, Statement } from '../influxql/ast.js'
 import { printStatement } from '../influxql/print-statement.js'
 import type { QueryShapes } from '../influxql/query-shapes.js'
@@ -53,8 +52,6 @@ export interface QueryStage extends AdmissionParts {
   readonly repairs?: RepairStatements
   readonly explainRollup?: (statement: CreateRollup, context: SelectContext) => Promise<readonly SeriesFrame[]>
   readonly locks?: SliceLocks
-  /** Calls `onSql` with each SQL text that runs from now on under the query's `signal`. */
-  readonly watchSql?: (signal: EndSignal, onSql: NonNullable<QueryRequest['onSql']>) => void
   /** The clock of the WAL. */
   readonly walTimeNs?: () => bigint
   /** Called just before a statement runs. */
@@ -86,7 +83,6 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
   }
   const { ending: signal, doubt, warnings } = query
   try {
-    if (request.onSql !== undefined) stage.watchSql?.(signal, request.onSql)
     for (let statementId = 0; statementId < statements.length; statementId++) {
       const { statement, database, retentionPolicy } = resolved[statementId]
       const placed = { ...request, signal, database, retentionPolicy }

@@ -3,7 +3,7 @@
 import type { ColumnType } from '../domain/columns/column.js'
 import type { ErrorCode } from '../domain/errors.js'
 import type { SqlChunk, SqlColumn, SqlParameter, SqlType } from '../domain/sql-values.js'
-import type { ColumnChunk } from '../duckdb/column-reader.js'
+import type { ColumnChunk } from '../duckdb/append-rows.js'
 import type { DuckdbOptions } from '../duckdb/duckdb.js'
 
 /** A message has about this much data, unless it has a single row or only numbers. The unread chunks of a result have as much together. */

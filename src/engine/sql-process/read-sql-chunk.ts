@@ -11,7 +11,7 @@ import type {
 } from '@duckdb/node-api'
 import { setValid, validityWordCount } from '../domain/columns/column.js'
 import type { SqlChunk, SqlType, SqlValues, SqlVector } from '../domain/sql-values.js'
-import { addStringBytes, type CollectedValues, ColumnReader } from '../duckdb/column-reader.js'
+import { addStringBytes, type CollectedValues, copyVector } from '../duckdb/column-reader.js'
 import { sliceValidity } from '../query/operators/column-slice.js'
 import { MESSAGE_BYTES } from './messages.js'
 
@@ -122,8 +122,6 @@ export function sqlTypeOf(duckdbType: string): SqlType {
   return conversionOf(duckdbType).type
 }
 
-const READER = new ColumnReader([])
-
 /** Cuts a chunk with long strings into several, and decodes each only when it is asked for. */
 export function* readSqlChunks(chunk: DuckDBDataChunk, duckdbTypes: readonly string[]): Generator<SqlChunk> {
   const bytesByRow = new Float64Array(chunk.rowCount)
@@ -138,7 +136,7 @@ function readVector(chunk: DuckDBDataChunk, index: number, duckdbType: string, f
   const { type, convert } = conversionOf(duckdbType)
   const values = NEW_VALUES[type](to - from)
   if (convert === undefined) {
-    const validity = READER.readInto(chunk, index, values as CollectedValues, 0, from, to)
+    const validity = copyVector(chunk, index, values as CollectedValues, 0, from, to)
     return { type, values, validity: sliceValidity(validity, from, to) } as SqlVector
   }
   const vector = chunk.getColumnVector(index)

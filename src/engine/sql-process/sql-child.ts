@@ -6,7 +6,7 @@ import { HyperbyteError } from '../domain/errors.js'
 import { callLibc } from '../domain/work/call-libc.js'
 import { collectGarbage } from '../domain/work/collect-garbage.js'
 import { Ending } from '../domain/work/ending.js'
-import { type ColumnAppender, VECTOR_ROWS } from '../duckdb/column-appender.js'
+import type { ColumnChunk } from '../duckdb/append-rows.js'
 import { Duckdb } from '../duckdb/duckdb.js'
 import { SQL_TYPE } from '../duckdb/sql-type.js'
 import { type Answer, bytesOf, MESSAGE_BYTES, type Request, type TablePart, type Usage, type Work } from './messages.js'
@@ -116,22 +116,17 @@ async function fill(duckdb: Duckdb, id: number, { table, isNew, part: first }: W
   const call = running.get(id)!
   const declared = table.columns.map(({ name, type }) => `"${name}" ${SQL_TYPE[type]}`)
   if (isNew) await duckdb.run(`CREATE TABLE ${table.name} (${declared.join(', ')})`)
-  const appendParts = async (appender: ColumnAppender): Promise<void> => {
+  async function* readParts(): AsyncGenerator<readonly ColumnChunk[]> {
     for (let part = first; ; part = call.nextPart!) {
       call.nextPart = undefined
-      for (const { rowCount, columns } of part.chunks) {
-        for (let start = 0; start < rowCount; start += VECTOR_ROWS) {
-          const slices = columns.map((column) => ({ column, start }))
-          await appender.append(slices, Math.min(VECTOR_ROWS, rowCount - start))
-        }
-      }
+      yield part.chunks
       if (part.isLast) return
       send({ id })
       await waitUntil(call, () => call.nextPart !== undefined)
     }
   }
   const types = table.columns.map(({ type }) => type)
-  await duckdb.append(table.name, types, async () => {}, appendParts, { isOneTransaction: !first.isLast })
+  await duckdb.append({ table: table.name, types, parts: readParts() }, { isOneTransaction: !first.isLast })
 }
 
 /** Only the garbage collector frees a chunk of DuckDB, and V8 does not know its size. So a long result alone would reach the cap. */

@@ -7,12 +7,12 @@
 import { HyperbyteError } from '../domain/errors.js'
 import type { SqlChunk, SqlColumn, SqlType } from '../domain/sql-values.js'
 import type { EndSignal } from '../domain/work/ending.js'
-import type { ColumnChunk } from '../duckdb/column-reader.js'
+import type { ColumnChunk } from '../duckdb/append-rows.js'
 import { sliceColumn } from '../query/operators/column-slice.js'
 import { type Answer, bytesOf, MESSAGE_BYTES, type TableShape, type UserStatement, type Work } from './messages.js'
 import { BystanderError, type Call, type SqlProcess } from './sql-process.js'
 
-/** Begins the name of each table that storage makes in DuckDB. Users' statements may not give such a name to a CTE. */
+/** Begins the name of each table that a lease makes in DuckDB. Users' statements may not give such a name to a CTE. */
 export const OWN_TABLE_PREFIX = '_hyperbyte_'
 
 const CANCEL_MS_MAX = 1000

@@ -7,8 +7,8 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { HyperbyteError } from '../domain/errors.js'
-import { QUERY_CALL_COUNT_MAX } from '../domain/work/thread-pool.js'
 import { watchProgram } from '../domain/work/watch-program.js'
+import { CALL_COUNT_MAX } from '../duckdb/call-slots.js'
 import { canRunDuckdb, oldProcessorError } from '../duckdb/require-processor.js'
 import type { Answer, Control, Usage, Work } from './messages.js'
 
@@ -99,7 +99,7 @@ export class SqlProcess {
     const child = fork(ENTRY, [], {
       execArgv: NODE_FLAGS,
       // The server's environment has secrets, and its NODE_OPTIONS may open a debugger.
-      env: { LD_LIBRARY_PATH: libraryPath, UV_THREADPOOL_SIZE: String(QUERY_CALL_COUNT_MAX), MALLOC_ARENA_MAX: '2' },
+      env: { LD_LIBRARY_PATH: libraryPath, UV_THREADPOOL_SIZE: String(CALL_COUNT_MAX), MALLOC_ARENA_MAX: '2' },
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     })

@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { Ending } from '../domain/work/ending.js'
-import { SPILL_FOLDERS } from '../duckdb/spill-folders.js'
+import { SPILL_FOLDER_PREFIX } from '../duckdb/spill-folders.js'
 import { SqlProcesses, type SqlProcessesOptions } from './sql-processes.js'
 
 /** Starts a SQL process, and returns the bytes of memory that it takes. Throws the reason why it cannot start. */
@@ -8,7 +8,7 @@ export async function trySqlProcess(
   options: Pick<SqlProcessesOptions, 'libraryPath' | 'monotonicMs'> & { readonly dataDir: string },
 ): Promise<number> {
   const { dataDir } = options
-  const duckdb = { dataDir, tempDir: path.join(dataDir, SPILL_FOLDERS.sql), memoryBytesMax: 2 ** 26, threads: 1 }
+  const duckdb = { dataDir, tempDir: path.join(dataDir, SPILL_FOLDER_PREFIX), memoryBytesMax: 2 ** 26, threads: 1 }
   const processes = new SqlProcesses({ ...options, duckdb, macros: [], log: { warn: () => {} } })
   try {
     await processes.withLease(new Ending(), (lease) => lease.select({ text: 'SELECT 1', parameters: [] }))

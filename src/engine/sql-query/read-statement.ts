@@ -1,6 +1,6 @@
 /**
  * Walks the tree of a statement once. It finds what the statement reads, and refuses what could reach anything else: DuckDB has the
- * files and staged rows of all databases.
+ * files and copied rows of all databases.
  *
  * A table name is a CTE where DuckDB's scopes say so. Every other table name is a measurement, and gets replaced. In case the two
  * ever disagree, a CTE may not have a name that means something else to DuckDB. Unknown kinds of nodes are refused.
@@ -67,7 +67,7 @@ const EXPRESSIONS = new Set([
   ...['LAMBDA', 'OPERATOR', 'PARAMETER', 'POSITIONAL_REFERENCE', 'STAR', 'SUBQUERY', 'TYPE', 'WINDOW'],
 ])
 
-/** DuckDB takes such a name for a file, one of its own views, or a table of storage. */
+/** DuckDB takes such a name for a file, one of its own views, or a table with copied rows. */
 const RESERVED_NAME = new RegExp(`[./\\\\]|^(duckdb_|pragma_|sqlite_|pg_|${OWN_TABLE_PREFIX})`)
 
 /** `isRelation` tells the table functions that we have put into the text. Throws `SqlError`. */

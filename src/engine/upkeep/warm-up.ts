@@ -12,7 +12,7 @@ import type { FileState } from '../state/file-state.js'
 import { IDLE_FACTOR } from '../state/idleness.js'
 import type { WarmPart } from '../storage/blocks/column-cache.js'
 
-/** Smaller files take no longer to read than DuckDB takes to open them. */
+/** A query decodes a smaller file fast enough by itself. */
 const FILE_ROWS_MIN = 16_384
 /** The index comes first, because every query needs it. */
 const PARTS: readonly WarmPart[] = ['index', 'fields']

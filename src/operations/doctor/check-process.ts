@@ -33,7 +33,7 @@ export function checkKernel(platform: string, release: string): Finding {
   const isCurrent = isAtLeast(release.split(/[.-]/).slice(0, 2).map(Number), [4, 18])
   return isCurrent
     ? ok('kernel', `Linux ${release}`)
-    : warn('kernel', `Linux ${release} is old`, 'the query engine is built for Linux 4.18 and newer')
+    : warn('kernel', `Linux ${release} is old`, 'DuckDB is built for Linux 4.18 and newer')
 }
 
 /** `limits`: the text of /proc/self/limits; null where there is none. */

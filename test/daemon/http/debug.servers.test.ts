@@ -154,7 +154,7 @@ test('every bucket says why it is merged or not', async () => {
   expect(buckets.map(({ idle_s, rest_s }) => idle_s !== null && idle_s < rest_s)).toEqual([true, true])
 })
 
-test('an analysis has the SQL of its own statement, whatever else runs', async () => {
+test('an analysis has the reads of its own statement, whatever else runs', async () => {
   await database.remove()
   database = await openTestEngine({ readLimits: IN_FILE_ORDER })
   server = await openServerFor(database.engine)
@@ -166,10 +166,8 @@ test('an analysis has the SQL of its own statement, whatever else runs', async (
     plan('SELECT w FROM mem; SELECT sum(w) FROM (SELECT w FROM mem)'),
     ...Array.from({ length: 5 }, () => database.ask('SELECT w FROM mem')),
   ])
-  expect(mine.analysis?.sql).toHaveLength(1)
-  expect(mine.analysis?.sql[0]).toMatchObject({ text: expect.stringContaining('max('), rows: 1 })
-  expect(mine.analysis?.sql[0].ms).toBeLessThanOrEqual(mine.analysis?.running_ms ?? 0)
-  expect(other.analysis?.sql).toHaveLength(2)
+  expect(mine.analysis).toMatchObject({ ways: [{ measurement: 'cpu', way: 'file-order' }], sql: [] })
+  expect(other.analysis?.ways).toMatchObject([{ measurement: 'mem' }, { measurement: 'mem' }])
 })
 
 test('cardinality tells how many series are new, who wrote them, and their largest values', async () => {

@@ -2,6 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { setValid, validityWordCount } from '../../../src/engine/domain/columns/column.js'
+import type { ColumnChunk } from '../../../src/engine/duckdb/append-rows.js'
 import { Duckdb } from '../../../src/engine/duckdb/duckdb.js'
 
 const MIB = 2 ** 20
@@ -20,14 +22,25 @@ beforeAll(async () => {
   })
 })
 
-afterAll(async () => {
-  await duckdb.close()
-  rmSync(directory, { recursive: true })
-})
+afterAll(() => rmSync(directory, { recursive: true }))
 
-async function countRows(sql: string, signal: AbortSignal | null = null): Promise<number> {
+function stream(sql: string, signal = new AbortController().signal) {
+  return duckdb.chunks(sql, (prepared) => prepared.stream(), signal)
+}
+
+/** Makes one part of these chunks, and then calls `end`. */
+function append(table: string, chunks: readonly ColumnChunk[], end: () => unknown = () => {}): Promise<void> {
+  async function* parts() {
+    yield chunks
+    await end()
+  }
+  const types = chunks[0].columns.map(({ type }) => type)
+  return duckdb.append({ table, types, parts: parts() }, { isOneTransaction: true })
+}
+
+async function countRows(sql: string): Promise<number> {
   let rowCount = 0
-  for await (const chunk of duckdb.stream(sql, [], ['integer'], signal)) rowCount += chunk.rowCount
+  for await (const chunk of stream(sql)) rowCount += chunk.rowCount
   return rowCount
 }
 
@@ -42,7 +55,7 @@ describe('a streamed result', () => {
   })
 
   it('leaves its connection ready when the reader stops early', async () => {
-    for await (const chunk of duckdb.stream('SELECT range FROM range(1000000)', [], ['integer'], null)) {
+    for await (const chunk of stream('SELECT range FROM range(1000000)')) {
       expect(chunk.rowCount).toBeGreaterThan(0)
       break
     }
@@ -51,43 +64,52 @@ describe('a streamed result', () => {
 
   it('that needs more memory and temporary files than it may have says what to do', async () => {
     const sql = 'SELECT range FROM range(20000000) ORDER BY hash(range)'
-    await expect(countRows(sql)).rejects.toThrow(/raise duckdb\.memory-limit/)
+    await expect(countRows(sql)).rejects.toThrow('raise duckdb.memory-limit (strings of many kilobytes need 256m)')
   })
 
   it('ends when its signal aborts', async () => {
     const controller = new AbortController()
-    const rows = duckdb.stream('SELECT range FROM range(100000000)', [], ['integer'], controller.signal)
+    const rows = stream('SELECT range FROM range(100000000)', controller.signal)
     await rows.next()
     controller.abort()
     await expect(rows.next()).rejects.toMatchObject({ code: 'query-interrupted' })
   })
 })
 
-it('a table of thousands of columns is filled in their order and in that of its rows, with pauses', async () => {
+it('a table of hundreds of columns is filled in their order and in that of its rows', async () => {
   const columnCount = 600
-  const rowCount = 1500
+  const rowCount = 2100
   const names = Array.from({ length: columnCount }, (_, i) => `n${i} BIGINT`).join(', ')
   const values = BigInt64Array.from({ length: rowCount + columnCount }, (_, i) => BigInt(i))
-  let pauseCount = 0
-  const pause = async (): Promise<void> => {
-    pauseCount++
-  }
-  await duckdb.createTable('broad', names, new Array(columnCount).fill('integer'), pause, async (appender) => {
-    for (let from = 0; from < rowCount; from += 500) {
-      const slices = Array.from({ length: columnCount }, (_, i) => ({
-        column: { type: 'integer' as const, values, validity: null },
-        start: from + i,
-      }))
-      await appender.append(slices, 500)
-    }
-  })
+  const columns = Array.from({ length: columnCount }, (_, i) => ({
+    type: 'integer' as const,
+    values: values.subarray(i),
+    validity: null,
+  }))
+  await duckdb.run(`CREATE TABLE broad (${names})`)
+  await append('broad', [{ rowCount, columns }])
   const wrong =
     'SELECT n0 FROM broad WHERE n0 <> rowid OR n255 <> rowid + 255 OR n256 <> rowid + 256 OR n599 <> rowid + 599'
   expect(await countRows('SELECT n0 FROM broad')).toBe(rowCount)
   expect(await countRows(wrong)).toBe(0)
   expect(await countRows('SELECT 1::BIGINT FROM duckdb_tables()')).toBe(1)
-  expect(pauseCount).toBeGreaterThanOrEqual(12)
   await duckdb.run('DROP TABLE broad')
+})
+
+it('NULLs and strings stay in their rows across vectors', async () => {
+  const rowCount = 5001
+  const rows = Array.from({ length: rowCount }, (_, i) => i)
+  const validity = new Uint32Array(validityWordCount(rowCount))
+  for (const row of rows) if (row % 7 !== 0) setValid(validity, row)
+  const columns = [
+    { type: 'float', values: Float64Array.from(rows), validity },
+    { type: 'string', values: rows.map(String), validity },
+  ] as const
+  await duckdb.run('CREATE TABLE gaps (n DOUBLE, s VARCHAR)')
+  await append('gaps', [{ rowCount, columns }])
+  const right = 'if(rowid % 7 = 0, n IS NULL AND s IS NULL, n = rowid AND s = rowid::VARCHAR)'
+  expect(await countRows(`FROM gaps WHERE ${right}`)).toBe(rowCount)
+  await duckdb.dropTable('gaps')
 })
 
 it('nothing stays behind of what failed while other statements held all memory', async () => {
@@ -97,7 +119,7 @@ it('nothing stays behind of what failed while other statements held all memory',
   const holdAllMemory = async (): Promise<void> => {
     for (const sql of ['SELECT range FROM range(200000) ORDER BY hash(range)', 'FROM range(3000)', 'FROM range(3)']) {
       for (const count = failures.length + 5; failures.length < count;) {
-        holders.push(duckdb.stream(sql, [], ['integer'], null))
+        holders.push(stream(sql))
         await holders
           .at(-1)!
           .next()
@@ -105,21 +127,14 @@ it('nothing stays behind of what failed while other statements held all memory',
       }
     }
   }
-  const created = duckdb.createTable(
-    'failed',
-    'n BIGINT',
-    ['integer'],
-    async () => {},
-    async (appender) => {
-      await appender.append([{ column, start: 0 }], 2048)
-      await holdAllMemory()
-    },
-  )
+  await duckdb.run('CREATE TABLE failed (n BIGINT)')
+  const created = append('failed', [{ rowCount: 2048, columns: [column] }], holdAllMemory)
   const error = await created.catch((cause) => duckdb.explain(cause))
   expect(error).toMatchObject({
     code: 'limit-exceeded',
-    message: expect.stringContaining('left next to other queries'),
+    message: expect.stringContaining('left next to other statements'),
   })
+  await duckdb.dropTable('failed')
   for (const holder of holders) await holder.return(undefined)
 
   // As many at once as there were connections.
@@ -131,21 +146,11 @@ it.each([1, 600])('a failed append of %d columns gives its memory back at once, 
   const table = `repeated${count}`
   await duckdb.run(`CREATE TABLE ${table} (${Array.from({ length: count }, (_, i) => `n${i} BIGINT`).join(', ')})`)
   const column = { type: 'integer', values: new BigInt64Array(100), validity: null } as const
-  const append = (end: () => void): Promise<void> =>
-    duckdb.append(
-      table,
-      new Array(count).fill('integer'),
-      async () => {},
-      async (appender) => {
-        await appender.append(new Array(count).fill({ column, start: 0 }), 100)
-        await appender.flush()
-        end()
-      },
-    )
+  const chunks = [{ rowCount: 100, columns: new Array(count).fill(column) }]
   const used = `SELECT 1::BIGINT FROM duckdb_memory() WHERE tag = 'IN_MEMORY_TABLE' AND memory_usage_bytes > 0`
-  await expect(append(() => expect.unreachable('stopped'))).rejects.toThrow('stopped')
+  await expect(append(table, chunks, () => expect.unreachable('stopped'))).rejects.toThrow('stopped')
   expect(await countRows(used)).toBe(0)
-  await append(() => {})
+  await append(table, chunks)
   expect(await countRows(`SELECT n0 FROM ${table}`)).toBe(100)
   await duckdb.dropTable(table)
 })

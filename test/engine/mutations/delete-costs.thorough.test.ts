@@ -1,7 +1,6 @@
 import path from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
 import { rewriteRegistry } from '../../../src/engine/backup/restore-data-directory.js'
-import { Duckdb } from '../../../src/engine/duckdb/duckdb.js'
 import { RowDeletions } from '../../../src/engine/mutations/row-deletions.js'
 import { Registry } from '../../../src/engine/registry/registry.js'
 import { selectEntries } from '../../../src/engine/registry/select-entries.js'
@@ -81,12 +80,12 @@ test.each([
   async (statement, leftCount, entryCount) => {
     await writeHistory()
     const apply = vi.spyOn(Registry.prototype, 'apply')
-    const unused = [vi.spyOn(Duckdb.prototype, 'stream'), vi.spyOn(RowDeletions.prototype, 'replay')]
+    const replay = vi.spyOn(RowDeletions.prototype, 'replay')
     await db.ask(statement)
     expect(apply.mock.calls.flat(2).filter(({ kind }) => kind.endsWith('-types'))).toHaveLength(entryCount)
     // A stop without new rows leaves the WAL as a kill does.
     db = await db.reopen()
-    for (const call of unused) expect(call).not.toHaveBeenCalled()
+    expect(replay).not.toHaveBeenCalled()
     expect(await countOf('m3')).toBe(leftCount)
     expect(await db.ask('SHOW FIELD KEYS FROM m3')).toHaveLength(leftCount === 0 ? 0 : 2)
   },

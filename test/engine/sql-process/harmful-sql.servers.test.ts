@@ -7,7 +7,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
 import { beforeAll, expect, onTestFinished } from 'vitest'
-import { QUERY_CALL_COUNT_MAX } from '../../../src/engine/domain/work/thread-pool.js'
+import { CALL_COUNT_MAX } from '../../../src/engine/duckdb/call-slots.js'
 import { stateOf, textRows } from '../../daemon/postgres/open-test-postgres.js'
 import { BIN, requireBuild, runBin } from '../../support/built-bin.js'
 import { needs } from '../../support/needs.js'
@@ -180,7 +180,7 @@ test('DuckDB adds few threads to a child, which has no file or secret of the ser
   const read = (name: string) => readFileSync(`/proc/${child}/${name}`, 'utf8').trim()
   const countThreads = "fs.stat('.', () => console.log(fs.readdirSync('/proc/self/task').length))"
   const ofNode = execFileSync(process.execPath, ['-e', countThreads], {
-    env: { UV_THREADPOOL_SIZE: `${QUERY_CALL_COUNT_MAX}` },
+    env: { UV_THREADPOOL_SIZE: `${CALL_COUNT_MAX}` },
   })
   // One thread reads, and one belongs to the allocator.
   expect(statusOf(child, 'Threads') - Number(ofNode)).toBeLessThanOrEqual(2)

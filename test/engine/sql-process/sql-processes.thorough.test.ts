@@ -1,5 +1,6 @@
 /** What the death of a SQL process means for its statements, and how rows get there and back. */
 
+import { existsSync, mkdirSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Ending } from '../../../src/engine/index.js'
 import { SqlProcesses } from '../../../src/engine/sql-process/sql-processes.js'
@@ -90,6 +91,13 @@ test('the spill folder ends with its process', async () => {
   await db.engine.close()
   expect(spillFoldersIn(db.dataDir)).toEqual([])
   expect(await failureOf(readRows(cursor))).toMatchObject({ sqlState: '57P03' })
+})
+
+test('a start removes the spill folders of dead processes and of earlier versions', async () => {
+  const names = ['tmp.sql-123', 'tmp', 'tmp.writer', 'tmp.notes']
+  for (const name of names) mkdirSync(`${db.dataDir}/${name}/inside`, { recursive: true })
+  db = await db.reopen()
+  expect(names.filter((name) => existsSync(`${db.dataDir}/${name}`))).toEqual(['tmp.notes'])
 })
 
 test('the memory of the SQL process counts for the guard of the machine', async () => {

@@ -1,7 +1,6 @@
-/** Files of several row groups, with series that cross them, late points and deletes: the reads without SQL answer as DuckDB does. */
+/** Files of several row groups, with series that cross them, late points and deletes: the kernel answers as the operators do. */
 
-import { expect, onTestFinished, test, vi } from 'vitest'
-import { Duckdb } from '../../../src/engine/duckdb/duckdb.js'
+import { expect, onTestFinished, test } from 'vitest'
 import { BY_OPERATORS, openTestEngine } from '../open-test-engine.js'
 
 const HOST_COUNT = 10
@@ -31,7 +30,7 @@ function linesOf(from: number, to: number, shift: number): string {
   return lines.join('\n')
 }
 
-test('aggregates, filters and last points are the same with and without SQL', async () => {
+test('aggregates, filters and last points are the same in the kernel and in the operators', async () => {
   let db = await openTestEngine({ hasHousekeeping: false })
   onTestFinished(() => db.remove())
   for (let tick = 0; tick < 12_000; tick += 2000) await db.write(linesOf(tick, tick + 2000, 0))
@@ -42,10 +41,8 @@ test('aggregates, filters and last points are the same with and without SQL', as
   await db.ask("DELETE FROM m WHERE host = 'h3' AND time >= 50005 AND time < 60000")
   await db.write(linesOf(6100, 6110, 2))
 
-  const stream = vi.spyOn(Duckdb.prototype, 'stream')
   const answers: string[][] = []
   for (const text of STATEMENTS) answers.push(await db.ask(text))
-  expect(stream).not.toHaveBeenCalled()
 
   db = await db.reopen({ readLimits: BY_OPERATORS })
   for (const [i, text] of STATEMENTS.entries()) {

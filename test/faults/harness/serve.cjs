@@ -10,7 +10,7 @@
 const { readFileSync } = require('node:fs')
 const { loadBundle } = require('../../../bin/load-bundle.js')
 
-process.env['UV_THREADPOOL_SIZE'] ??= '32'
+process.env['UV_THREADPOOL_SIZE'] ??= '26'
 
 const { engine = {}, clockSpeed = 1, clockFile = null } = JSON.parse(process.env['FAULTS_ENGINE'] ?? '{}')
 

@@ -34,7 +34,7 @@ export interface MemoryPool {
   readonly queryBytesMin: number
 }
 
-/** Slow readers also hold memory of DuckDB, which cannot make them end. So they leave room for other queries. */
+/** Slow readers of SQL also hold memory of DuckDB, which cannot make them end. So they leave room for other queries. */
 const SLOW_SHARE_MAX = 1 / 2
 
 /** The sum of the shares of one query. */

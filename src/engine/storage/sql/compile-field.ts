@@ -9,8 +9,6 @@ import type { Source } from '../source-set.js'
 export interface RelationField {
   readonly name: string
   readonly type: FieldType
-  /** An unsigned value that is too large for an integer fails the query. InfluxQL wraps it around. */
-  readonly isChecked?: boolean
 }
 
 /**
@@ -20,11 +18,7 @@ export interface RelationField {
 export function compileField(stored: ReadonlyMap<string, readonly TypedSql[]>, field: RelationField): string {
   const expressions = (stored.get(field.name) ?? [])
     .toSorted((a, b) => Number(b.type === field.type) - Number(a.type === field.type))
-    .map(({ sql, type }) =>
-      field.isChecked && type === 'unsigned' && field.type === 'integer'
-        ? checkedInteger(sql, field.name)
-        : castExpression(sql, type, field.type),
-    )
+    .map((column) => castExpression(column, field))
     .filter((sql) => sql !== null)
   if (expressions.length === 0) return `NULL::${SQL_TYPE[field.type]}`
   return expressions.length === 1 ? expressions[0] : `coalesce(${expressions.join(', ')})`
@@ -49,43 +43,32 @@ export function columnsByName(source: Source): ReadonlyMap<string, readonly Type
 }
 
 const INTEGER_MIN = '(-9223372036854775808)::BIGINT'
+const HALF_RANGE = 2n ** 63n
 
 /**
- * Returns SQL that reads a column of type `from` as type `to`, as castColumn does. Returns null when its values count
- * as missing.
+ * Returns SQL that reads a column as the type of the field, as castColumn does. Returns null when its values count as missing. But an
+ * unsigned value that is too large for an integer fails the statement, whereas InfluxQL wraps it around.
  */
-function castExpression(sql: string, from: FieldType, to: FieldType): string | null {
+function castExpression({ sql, type: from }: TypedSql, { name, type: to }: RelationField): string | null {
   if (from === to) return sql
   if (!isNumeric(from) || !isNumeric(to)) return null
   if (to === 'float') return `CAST(${sql} AS ${SQL_TYPE[to]})`
-  if (from !== 'float') return wrapped(`(${sql})::HUGEINT`, to)
+  if (from === 'unsigned')
+    return `CASE WHEN ${sql} >= ${HALF_RANGE} THEN ${refuseUnsigned(name)} ELSE ${sql}::BIGINT END`
+  if (from === 'integer') return wrapToUnsigned(sql)
   // Go truncates where DuckDB rounds, and makes the smallest integer of values that do not fit.
   const integer = `coalesce(try_cast(trunc(${sql}) AS BIGINT), ${INTEGER_MIN})`
   if (to === 'integer') return `CASE WHEN ${sql} IS NULL THEN NULL ELSE ${integer} END`
   const large = `coalesce(try_cast(trunc(${sql}) AS UBIGINT), 0)`
-  return `CASE WHEN ${sql} IS NULL THEN NULL WHEN ${sql} < ${HALF_RANGE} THEN ${wrapped(`${integer}::HUGEINT`, to)} ELSE ${large} END`
+  return `CASE WHEN ${sql} IS NULL THEN NULL WHEN ${sql} < ${HALF_RANGE} THEN ${wrapToUnsigned(integer)} ELSE ${large} END`
 }
 
-function checkedInteger(sql: string, name: string): string {
-  return `CASE WHEN ${sql} >= ${HALF_RANGE} THEN ${refuseUnsigned(name)} ELSE ${sql}::BIGINT END`
+function wrapToUnsigned(integer: string): string {
+  return `((${integer}::HUGEINT + ${2n * HALF_RANGE}) % ${2n * HALF_RANGE})::UBIGINT`
 }
 
 /** Returns SQL that fails the statement. */
 export function refuseUnsigned(name: string): string {
   const text = `field ${JSON.stringify(name)} has integers, and an unsigned value beyond BIGINT; give it one type with REPAIR … CAST`
   return `error(${quoteString(text)})`
-}
-
-const HALF_RANGE = '9223372036854775808'
-export const FITS_BIGINT = 'BETWEEN -9223372036854775808 AND 9223372036854775807'
-
-/** Wraps an integer of 128 bits to 64, as Go's arithmetic does. */
-export function wrapped(whole: string, type: FieldType): string {
-  const modulus = '18446744073709551616'
-  const positive = `((${whole} % ${modulus}) + ${modulus}) % ${modulus}`
-  if (type === 'unsigned') return `(${positive})::UBIGINT`
-  return (
-    `(CASE WHEN ${whole} ${FITS_BIGINT} THEN ${whole} ` +
-    `WHEN ${positive} >= ${HALF_RANGE} THEN ${positive} - ${modulus} ELSE ${positive} END)::BIGINT`
-  )
 }

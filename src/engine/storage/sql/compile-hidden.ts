@@ -40,7 +40,7 @@ export function compileHidden(sources: readonly Source[]): string[] {
   )
 }
 
-/** For a staged memtable part whose times are in `span`. */
+/** For the kept copy of a memtable part whose times are in `span`. */
 function compileHiddenRows(hidden: readonly HiddenRows[], span: TimeSpan): string[] {
   return leaveOut(
     hidden

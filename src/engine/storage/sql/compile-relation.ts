@@ -1,7 +1,7 @@
 /**
- * Compiles sources to SQL for one relation `(_series, time, f0, f1, …)` with each point once. Scans, aggregates
- * and users' SQL build on it. If a source has a field with another type, numbers are converted and other values are
- * null. Points that may be duplicates (`dirtySpans`) are reduced to the last value of each field, by source and
+ * Compiles sources to SQL for one relation `(_series, time, f0, f1, …)` with each point once.
+ * If a source has a field with another type, numbers are converted and other values are null.
+ * Points that may be duplicates (`dirtySpans`) are reduced to the last value of each field, by source and
  * arrival, or by stamp. Before that, rows that a delete has hidden are left out of their source.
  *
  * Each branch of a UNION takes about 2 MiB, which DuckDB cannot spill. So one SELECT reads many files, and finds what differs
@@ -51,15 +51,14 @@ interface Branch {
 }
 
 /** The tags that follow the fields, as `t0`, `t1`, … Files have columns for them. */
-export interface RelationTags {
+interface RelationTags {
   readonly keys: readonly string[]
-  /** A table from `writeSeriesDictionary` with these keys. Rows in memory are left out when it lacks their series. */
+  /** The result of `writeSeriesDictionary` for these keys. Rows in memory are left out when it lacks their series. */
   readonly dictionary: string
 }
 
 /**
  * `seriesPredicate` is SQL about `_series`, or ''. `set` must have sources.
- * `mayStream`: the rows may reach the result without a sort. Then the reduction must not be a branch of the UNION, see buffer-unions.ts.
  * `tableOf` names the table of DuckDB that has the rows of a memtable part.
  */
 export function compileRelation(
@@ -67,7 +66,7 @@ export function compileRelation(
   fields: readonly RelationField[],
   range: TimeRange,
   seriesPredicate: string,
-  { tags, mayStream, tableOf }: { tags: RelationTags; mayStream: boolean; tableOf: (source: MemtableSource) => string },
+  { tags, tableOf }: { tags: RelationTags; tableOf: (source: MemtableSource) => string },
 ): string {
   const select = ({ members, columns, join }: Branch, conditions: readonly string[], extra = ''): string => {
     const sources = members.map(({ source }) => source)
@@ -89,10 +88,10 @@ export function compileRelation(
 
   const isDirty = insideSpans(set.dirtySpans)
   const dirty = unite(branches.map((branch) => select(branch, [isDirty], `, ${rankOf(branch)} AS rank`)))
+  // The rows may reach the result without a sort. So the reduction must not be a branch of the UNION: see buffer-unions.ts.
   const addNewest = (clean: string, repeated: string, ctes: readonly string[] = []): string => {
-    const newest = compileNewest(repeated, fields, tags)
-    const all = mayStream ? [...ctes, `newest AS MATERIALIZED (${newest})`] : ctes
-    return `${all.length === 0 ? '' : `WITH ${all.join(', ')} `}${unite([clean, mayStream ? 'FROM newest' : newest])}`
+    const newest = `newest AS MATERIALIZED (${compileNewest(repeated, fields, tags)})`
+    return `WITH ${[...ctes, newest].join(', ')} ${unite([clean, 'FROM newest'])}`
   }
   if (estimateDirtyRows(set) < DIRTY_SHARE_MAX * estimateRows(set.sources, range)) {
     return addNewest(rowsWhere([`NOT ${isDirty}`]), dirty)

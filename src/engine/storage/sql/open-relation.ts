@@ -88,10 +88,8 @@ export async function openRelation(
       }
       const isFew = series !== null && series.length <= IN_LIST_MAX
       const predicate = isFew ? `_series IN (${Array.from(series, (each) => seriesTable.idOf(each)).join(', ')})` : ''
-      const checked = fields.map((field) => ({ isChecked: true, ...field }))
-      sql = compileRelation({ ...set, sources }, checked, range, predicate, {
+      sql = compileRelation({ ...set, sources }, fields, range, predicate, {
         tags: { keys: tagKeys, dictionary },
-        mayStream: true,
         tableOf: (source) => copies.find((copy) => copy.source === source)!.table,
       })
     }

@@ -4,8 +4,7 @@
  */
 
 import { type Column, isValid } from '../../domain/columns/column.js'
-import { VECTOR_ROWS } from '../../duckdb/column-appender.js'
-import type { ColumnChunk } from '../../duckdb/column-reader.js'
+import { type ColumnChunk, VECTOR_ROWS } from '../../duckdb/append-rows.js'
 import { quoteString } from '../../duckdb/quote-sql.js'
 import type { SeriesTable } from '../../metadata/series/series-table.js'
 import { tagValueColumns } from '../../parquet/tag-columns.js'
