@@ -15,10 +15,6 @@ const LENGTH_BYTES = 4
 /** Strings that so many rows share on average are made at once. */
 const SHARING_ROWS_MIN = 4
 
-/** Short strings are mostly states that repeat. Finding one in this direct-mapped cache is several times as fast as decoding it. */
-const RECENT_BYTES_MAX = 8
-const recentTexts = new Array<string>(256).fill('')
-
 export interface TextColumn {
   readonly type: 'string'
   /** '' where a value is missing. */
@@ -28,21 +24,21 @@ export interface TextColumn {
 
 /** Texts that stay UTF-8 until they are read. Most queries need few rows of a block, and the garbage collector skips bytes. */
 export class PackedTexts {
-  readonly #bytes: Buffer
-  /** The start and the end of each row in `#bytes`. */
-  readonly #bounds: Uint32Array
+  readonly bytes: Buffer
+  /** The start and the end of each row in `bytes`. */
+  readonly bounds: Uint32Array
 
   constructor(bytes: Buffer, bounds: Uint32Array) {
-    this.#bytes = bytes
-    this.#bounds = bounds
+    this.bytes = bytes
+    this.bounds = bounds
   }
 
   get length(): number {
-    return this.#bounds.length / 2
+    return this.bounds.length / 2
   }
 
   get byteLength(): number {
-    return this.#bytes.length + this.#bounds.byteLength
+    return this.bytes.length + this.bounds.byteLength
   }
 
   slice(from = 0, to = this.length): string[] {
@@ -52,21 +48,14 @@ export class PackedTexts {
   }
 
   at(row: number): string {
-    const [bytes, start, end] = [this.#bytes, this.#bounds[2 * row], this.#bounds[2 * row + 1]]
-    if (end - start > RECENT_BYTES_MAX) return bytes.toString('utf8', start, end)
-    let slot = 0
-    for (let at = start; at < end; at++) slot = (31 * slot + bytes[at]) % recentTexts.length
-    const recent = recentTexts[slot]
-    let at = recent.length === end - start ? start : end + 1
-    while (at < end && bytes[at] < 0x80 && bytes[at] === recent.charCodeAt(at - start)) at++
-    return at === end ? recent : (recentTexts[slot] = bytes.toString('utf8', start, end))
+    return this.bytes.toString('utf8', this.bounds[2 * row], this.bounds[2 * row + 1])
   }
 
   /** Compares without making a string. */
   equals(row: number, text: Uint8Array): boolean {
-    const start = this.#bounds[2 * row]
-    if (this.#bounds[2 * row + 1] - start !== text.length) return false
-    for (let i = text.length - 1; i >= 0; i--) if (this.#bytes[start + i] !== text[i]) return false
+    const start = this.bounds[2 * row]
+    if (this.bounds[2 * row + 1] - start !== text.length) return false
+    for (let i = text.length - 1; i >= 0; i--) if (this.bytes[start + i] !== text[i]) return false
     return true
   }
 }

@@ -15,6 +15,7 @@ import type { Compression } from '../parquet/compression.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { FileReader } from './blocks/file-reader.js'
 import type { ColdOptions } from './cold/cold-files.js'
+import type { ChunkColumns } from './file-order/chunk-columns.js'
 import type { FileFaults, StoredFiles } from './files/stored-files.js'
 import type { Generations } from './generations.js'
 import type { ReadLimits } from './plan/read-limits.js'
@@ -68,6 +69,7 @@ export interface StorageParts {
   readonly generations: Generations
   readonly files: StoredFiles
   readonly fileReader: FileReader
+  readonly chunkColumns: ChunkColumns
   readonly resultCache: ResultCache
   readonly filesWriter: FilesWriter
   /** Lets the event loop run if the last pause was more than a few milliseconds ago. */

@@ -24,6 +24,7 @@ import { unknownSeriesIn } from './blocks/series-in-files.js'
 import { findVisibleSeries } from './blocks/visible-series.js'
 import { checkTables } from './check-tables.js'
 import type { SeriesSpans } from './cold/cold-index.js'
+import { ChunkColumns } from './file-order/chunk-columns.js'
 import { EmptiedFolders } from './files/emptied-folders.js'
 import { type FileHold, StoredFiles } from './files/stored-files.js'
 import { Generations } from './generations.js'
@@ -438,6 +439,7 @@ export class Storage {
       generations: new Generations(monotonicMs),
       files,
       fileReader,
+      chunkColumns: new ChunkColumns(this.#cache),
       resultCache: new ResultCache(this.#cache),
       filesWriter: new FilesWriter({
         pathOf: (file) => files.pathOf(file),

@@ -406,6 +406,7 @@ export class TableReader implements Scanner {
     const { cold } = this.#parts.files
     return {
       ...context,
+      chunkColumns: this.#parts.chunkColumns,
       fetchFirst: async (places) =>
         cold ? await fetchFirstBlocks(context.reader, cold, places, signal) : places.length,
     }

@@ -127,3 +127,29 @@ test.each([
   expect(peak).toBeGreaterThan(5000)
   expect(peak).toBeLessThan(30_000)
 })
+
+test('distinct strings and numbers are counted exactly, in files and in memory, however many there are', async () => {
+  const db = await open({ fewRows: 0 })
+  const lineAt = (i: number) =>
+    `m,host=${i % 3} s="é${(7 * i) % 30_011}",f=${i % 20_011 === 0 ? ['0', '-0'][i % 2] : (i % 20_011) / 8},n=${BigInt(i % 9973) << 49n}i ${i}`
+  for (const from of [0, 40_000]) {
+    await db.engine.flush()
+    await db.write(Array.from({ length: 40_000 }, (_, i) => lineAt(from + i)).join('\n'))
+  }
+  const counts = await Promise.all([...'sfn'].map((field) => db.ask(`SELECT count(distinct(${field})) FROM m`)))
+  expect(counts.flat()).toEqual([30_011, 20_011, 9973].map((count) => `m | time=0 count=${count}`))
+})
+
+test('the kept columns of a memtable follow its new rows, deletes and flushes', async () => {
+  const db = await open(IN_FILE_ORDER)
+  const sum = async () => (await db.ask('SELECT sum(v) FROM m'))[0]
+  for (let round = 1; round <= 40; round++) {
+    await db.write(Array.from({ length: 10 }, (_, i) => `m,host=${i} v=${round} ${round}`).join('\n'))
+    expect(await sum()).toBe(`m | time=0 sum=${5 * round * (round + 1)}`)
+  }
+  await db.ask('DELETE FROM m WHERE time < 40')
+  expect(await sum()).toBe('m | time=0 sum=400')
+  await db.engine.flush()
+  await db.write('m,host=0 v=1 1')
+  expect(await sum()).toBe('m | time=0 sum=401')
+})

@@ -1,5 +1,5 @@
 /** Returns the array, or a larger copy if it has fewer than `length` entries. */
-export function withRoom<Words extends Int32Array | Uint32Array | BigInt64Array | BigUint64Array>(
+export function withRoom<Words extends Uint8Array | Int32Array | Uint32Array | BigInt64Array | BigUint64Array>(
   array: Words,
   length: number,
 ): Words {

@@ -46,14 +46,15 @@ export async function* aggregateInKernel(
   const takeMemory = (byteCount: number) => share.hold(Math.max(reservedBytes, (usedBytes += byteCount)))
   const folder = new GroupFolder(request, buckets, takeMemory)
   const masker = new RowMasker(fields)
-  const memberCountMax = Math.ceil(RESULT_VALUES_MAX / (buckets.count * calls.length))
+  const groupCountMax = Math.ceil(RESULT_VALUES_MAX / (buckets.count * calls.length))
   try {
     takeMemory(0)
     for await (const batch of reader.readGroups()) {
       if (hasFilter) await finishWith(addMasks(batch, masker), context.pause)
-      for (let from = 0; from < batch.length; await context.pause()) {
-        const members = batch.slice(from, (from += memberCountMax))
-        for (const result of await finishWith(folder.foldMembers(members), context.pause)) yield result
+      for (let from = 0, to = 0; from < batch.length; from = to, await context.pause()) {
+        for (let groupCount = 0; to < batch.length && groupCount < groupCountMax; to++)
+          if (batch[to].isLast) groupCount++
+        for (const result of await finishWith(folder.foldMembers(batch.slice(from, to)), context.pause)) yield result
       }
     }
   } finally {

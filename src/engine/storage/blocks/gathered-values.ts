@@ -4,7 +4,6 @@
  */
 
 import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
-import { halvesOf } from '../../domain/columns/halves-of.js'
 import { pooledValues } from '../../domain/columns/pooled-values.js'
 import { selectInSteps } from '../../domain/work/select-in-steps.js'
 import { sortInSteps } from '../../domain/work/sort-in-steps.js'
@@ -15,6 +14,7 @@ import { reducedType } from '../../query/operators/reduce.js'
 import { percentileRank } from '../../query/operators/reducers/collecting-reducers.js'
 import { meanOfMiddles } from '../../query/operators/reducers/deviation-reducers.js'
 import type { AggregateCall, GroupAggregates, PushableFunction } from '../../query/scan.js'
+import { countDistinct } from './count-distinct.js'
 
 export const GATHERED_FUNCTIONS: readonly PushableFunction[] = ['median', 'percentile', 'count-distinct']
 
@@ -24,8 +24,6 @@ const VALUE_BYTES = ENTRY_BYTES + 8
 /** The entries take up to twice their size, and three times while they grow. */
 export const GATHERED_BYTES_MAX = 3 * VALUE_BYTES
 const VALUES_PER_STEP = 8 * PIECE_ROWS
-/** 2^32 divided by the golden ratio, for Fibonacci hashing. */
-const HASH_FACTOR = 0x9e37_79b1
 
 /** Throws `limit-exceeded`. */
 export type TakeMemory = (byteCount: number) => void
@@ -145,40 +143,6 @@ function* compute({ function: name, argument }: AggregateCall, values: Numbers):
   const value = yield* select(values, rank)
   if (name === 'percentile') return value
   return count % 2 === 1 ? Number(value) : meanOfMiddles(yield* select(values, rank - 1), value)
-}
-
-/** Counts with a hash table that has the index of each value's first occurrence. It grows, because most columns have few values. */
-function* countDistinct(values: Numbers): Steps<number> {
-  const halves = halvesOf(values)
-  let [slots, count] = [new Int32Array(64), 0]
-  for (let from = 0, to = 0; from < values.length; from = to) {
-    to = Math.min(values.length, from + Math.min(VALUES_PER_STEP, slots.length / 2 - count))
-    count += insertValues(slots, halves, values instanceof Float64Array, from, to)
-    if (to < values.length && 4 * count >= slots.length) {
-      const known = slots
-      slots = new Int32Array(4 * known.length)
-      for (const entry of known) if (entry > 0) insertValues(slots, halves, false, entry - 1, entry)
-    }
-    if (Math.floor(from / VALUES_PER_STEP) < Math.floor(to / VALUES_PER_STEP)) yield null
-  }
-  return count
-}
-
-/** Linear probing. Returns how many of the values are new. */
-function insertValues(slots: Int32Array, halves: Int32Array, areFloats: boolean, from: number, to: number): number {
-  let count = 0
-  for (let i = from, shift = Math.clz32(slots.length - 1); i < to; i++) {
-    // -0 equals 0.
-    if (areFloats && halves[2 * i] === 0 && halves[2 * i + 1] << 1 === 0) halves[2 * i + 1] = 0
-    const [low, high] = [halves[2 * i], halves[2 * i + 1]]
-    let slot = Math.imul(low ^ Math.imul(high ^ (high >>> 15), HASH_FACTOR), HASH_FACTOR) >>> shift
-    while (slots[slot] > 0 && (halves[2 * slots[slot] - 2] !== low || halves[2 * slots[slot] - 1] !== high))
-      slot = (slot + 1) & (slots.length - 1)
-    if (slots[slot] > 0) continue
-    slots[slot] = i + 1
-    count++
-  }
-  return count
 }
 
 function* select(values: Numbers, rank: number): Steps<number | bigint> {

@@ -3,6 +3,7 @@
  * The kernel keeps a total for most calls. For the others it only counts the values, and a collector keeps what they need.
  */
 
+import { isNumeric } from '../../domain/field-type.js'
 import type { Pieces, Steps } from '../../domain/work/steps.js'
 import {
   BucketFold,
@@ -15,24 +16,33 @@ import type { CellTotals } from '../../query/operators/cell-totals.js'
 import { sliceValidity } from '../../query/operators/column-slice.js'
 import type { AggregateRequest, GroupAggregates } from '../../query/scan.js'
 import { placeTimes, runOf } from './block-times.js'
+import { ChosenTexts } from './chosen-texts.js'
 import { type BlockColumn, castRows } from './compact-column.js'
+import { TextNumbers } from './count-distinct.js'
 import { GatheredValues, type NumberType, type TakeMemory, withoutEmptyBuckets } from './gathered-values.js'
 import type { RowSlice } from './row-slice.js'
 import type { GroupMember } from './series-reader.js'
-import { ChosenTexts, DistinctTexts, type TextCollector } from './text-collectors.js'
 
 /** Shorter runs of equal steps are faster when their times are written out. */
 const RUN_ROWS_MIN = 128
+
+interface GatheredField {
+  readonly field: number
+  /** Indexes into the request's calls. */
+  readonly calls: readonly number[]
+  readonly values: GatheredValues
+  /** Strings are gathered as numbers. */
+  readonly numbers: TextNumbers | null
+}
 
 export class GroupFolder {
   readonly #request: AggregateRequest
   readonly #bucketCount: number
   readonly #fold: BucketFold
-  /** For each field that a call gathers. `calls` has indexes into the request's. */
-  readonly #gathered: { readonly field: number; readonly calls: readonly number[]; readonly values: GatheredValues }[] =
-    []
-  /** For each call that needs the values of strings. */
-  readonly #ofTexts: { readonly call: number; readonly texts: TextCollector }[] = []
+  readonly #takeMemory: TakeMemory
+  readonly #gathered: GatheredField[] = []
+  /** For each `first` or `last` of strings. */
+  readonly #chosen: { readonly call: number; readonly texts: ChosenTexts }[] = []
 
   /** `groupCount` is the number of groups that are open at once. */
   constructor(request: AggregateRequest, buckets: Buckets, takeMemory: TakeMemory, groupCount = 1) {
@@ -41,24 +51,21 @@ export class GroupFolder {
     const folded = calls.map(({ function: name, field }, call): FoldedCall => {
       const { type } = fields[field]
       if (isFolded({ function: name, type })) return { function: name, type, needsTime: needsTimes }
-      if (type !== 'string') gathering.push(call)
-      else
-        this.#ofTexts.push({
-          call,
-          texts:
-            name === 'first' || name === 'last' ? new ChosenTexts(name, takeMemory) : new DistinctTexts(takeMemory),
-        })
+      if (name === 'first' || name === 'last') this.#chosen.push({ call, texts: new ChosenTexts(name, takeMemory) })
+      else gathering.push(call)
       return { function: 'count', type }
     })
     for (const [field, own] of Map.groupBy(gathering, (call) => calls[call].field)) {
+      const { type } = fields[field]
       const values = new GatheredValues(
-        fields[field].type === 'boolean' ? 'integer' : (fields[field].type as NumberType),
+        isNumeric(type) ? (type as NumberType) : 'integer',
         groupCount * buckets.count,
         takeMemory,
       )
-      this.#gathered.push({ field, calls: own, values })
+      this.#gathered.push({ field, calls: own, values, numbers: type === 'string' ? new TextNumbers() : null })
     }
     this.#request = request
+    this.#takeMemory = takeMemory
     this.#bucketCount = buckets.count
     this.#fold = new BucketFold(folded, buckets)
   }
@@ -109,18 +116,24 @@ export class GroupFolder {
   }
 
   get #hasCollectors(): boolean {
-    return this.#gathered.length + this.#ofTexts.length > 0
+    return this.#gathered.length + this.#chosen.length > 0
   }
 
   /** The rows are those whose times were set last. */
   #addRows(slice: RowSlice, from: number, mask: Uint32Array | null, totals?: CellTotals): void {
-    const [fold, { calls, fields }] = [this.#fold, this.#request]
-    for (const { field, values } of this.#gathered) {
-      const column = this.#columnOf(slice, field, from)
-      if (column !== null)
-        values.add(fold.gather(fields[field].type, column, column === slice.columns[field] ? from : 0, mask))
+    const [fold, { calls }] = [this.#fold, this.#request]
+    for (const { field, values, numbers } of this.#gathered) {
+      let column = this.#columnOf(slice, field, from)
+      if (column === null) continue
+      let first = column === slice.columns[field] ? from : 0
+      if (numbers !== null) {
+        const { byteCount } = numbers
+        ;[column, first] = [numbers.encode(column, first, first + fold.rowCount, mask), 0]
+        this.#takeMemory(numbers.byteCount - byteCount)
+      }
+      values.add(fold.gather(column.type, column, first, mask))
     }
-    for (const { call, texts } of this.#ofTexts) texts.add(slice, calls[call].field, from, mask, fold.runs)
+    for (const { call, texts } of this.#chosen) texts.add(slice, calls[call].field, from, mask, fold.runs)
     totals?.touch(fold.runs)
     for (let call = 0; call < calls.length; call++) {
       const { field } = calls[call]
@@ -145,7 +158,7 @@ export class GroupFolder {
   /** Replaces the counts of the calls that have a collector by their results. */
   *#complete(folded: GroupAggregates, firstCell: number): Steps<GroupAggregates | null> {
     const [values, times] = [[...folded.values], [...folded.times]]
-    for (const { call, texts } of this.#ofTexts)
+    for (const { call, texts } of this.#chosen)
       [values[call], times[call]] = texts.take(firstCell, firstCell + this.#bucketCount, values[call])
     for (const gathered of this.#gathered) {
       const calls = gathered.calls.map((call) => this.#request.calls[call])

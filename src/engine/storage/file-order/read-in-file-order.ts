@@ -50,7 +50,10 @@ export async function* aggregateInFileOrder(
       const folder = new GroupFolder(request, buckets, (byteCount) => share.take(byteCount), end - first)
       const totals = new CellTotals(end - first, buckets.count, calls.length)
       for await (const piece of walker.walk({ first, end }, range))
-        await finishWith(folder.foldCells(piece, walker.wanted.groupsOf(piece.series, first), totals), context.pause)
+        await finishWith(
+          folder.foldCells(piece, walker.wanted.groupsOf(piece.series, first, piece.series), totals),
+          context.pause,
+        )
       for (const result of folder.takeCells(totals, first)) {
         if (result === null) await context.pause()
         else yield result

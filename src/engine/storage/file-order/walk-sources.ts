@@ -8,7 +8,7 @@ import { halvesOf, splitInteger } from '../../domain/columns/halves-of.js'
 import { ALL_TIME, isInside, type TimeRange, type TimeSpan } from '../../domain/time-range.js'
 import { hiddenRanges, hidesSeries } from '../../domain/tombstone.js'
 import { addWork, isStepOver } from '../../domain/work/step-meter.js'
-import { finishWith, mapColumnsInSteps, type Steps } from '../../domain/work/steps.js'
+import { finishWith, type Steps } from '../../domain/work/steps.js'
 import type { Expr } from '../../influxql/ast.js'
 import type { MemtableChunk } from '../../memtable/memtable-table.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
@@ -25,10 +25,11 @@ import { chooseBlocks } from '../blocks/visible-series.js'
 import { weighRow } from '../blocks/weigh-row.js'
 import { type FileSource, filesOf, type MemtableSource, type Source, spanOf } from '../source-set.js'
 import { clipSpan, reachesInto } from '../time-span.js'
-import { readChunkField } from './read-chunk.js'
+import type { ChunkColumns } from './chunk-columns.js'
 import type { GroupRange, WantedSeries } from './wanted-series.js'
 
 export interface WalkContext extends BlockContext {
+  readonly chunkColumns: ChunkColumns
   /** Fetches the first of these blocks if they are cold, and returns how many are ready. */
   fetchFirst(places: readonly BlockColumns[]): Promise<number>
 }
@@ -56,8 +57,9 @@ export async function* walkSources(context: WalkContext, all: readonly Source[],
   const sources = all.filter((source) => reachesInto(spanOf(source), walk.range))
   let readBytes = 0
   // One large read must not push everything else out of the cache.
-  const isKept = ({ layout, block, columns }: BlockColumns): boolean =>
-    (readBytes += layout.rowCountOf(block) * weighRow(layout, columns)) < reader.scanByteCountMax
+  const keeps = (byteCount: number): boolean => (readBytes += byteCount) < reader.scanByteCountMax
+  const isKept = ({ layout, block, columns }: BlockColumns) =>
+    keeps(layout.rowCountOf(block) * weighRow(layout, columns))
   for (const files of inBatches(
     sources.filter((source) => source.kind === 'file'),
     READS_AT_ONCE,
@@ -73,7 +75,7 @@ export async function* walkSources(context: WalkContext, all: readonly Source[],
   }
   for (const source of sources.filter((source) => source.kind === 'memtable')) {
     for (const chunk of source.rows.chunks.filter(({ firstRow }) => firstRow < source.rowCount)) {
-      const piece = await finishWith(pieceOfChunk(context, source, chunk, walk), pause)
+      const piece = await finishWith(pieceOfChunk(context, source, chunk, walk, keeps), pause)
       if (piece !== null) yield piece
       await pause()
     }
@@ -169,10 +171,11 @@ function fillRuns(series: Int32Array, starts: Uint32Array, runs: readonly number
 }
 
 function* pieceOfChunk(
-  { seriesTable }: WalkContext,
+  { seriesTable, chunkColumns }: WalkContext,
   source: MemtableSource,
   chunk: MemtableChunk,
   walk: Walk,
+  keeps: (byteCount: number) => boolean,
 ): Steps<Piece | null> {
   const { firstRow, timestamps } = chunk
   const to = Math.min(chunk.rowCount, source.rowCount - firstRow)
@@ -187,14 +190,7 @@ function* pieceOfChunk(
     yield null
   }
   if (series.every((ordinal) => ordinal < 0)) return null
-  const { shapes } = source.rows
-  const readField = (field: ScanField) =>
-    joinTypes(
-      shapes.indexesOf(field.name).map((index) => readChunkField(shapes, chunk, index, series)),
-      field,
-      to,
-    )
-  const columns = yield* mapColumnsInSteps(walk.fields, to, readField)
+  const columns = yield* chunkColumns.read(source, chunk, to, walk.fields, keeps(8 * to * walk.fields.length))
   const piece = { times: { byteCount: 0, values: timestamps, runs: null }, columns, from: 0, to, series }
   if (walk.filter !== null) dropUnmasked(series, yield* walk.masker.mask(walk.filter, piece))
   return piece

@@ -31,25 +31,25 @@ export class WantedSeries {
 
   /** Replaces the ordinals of all series outside these groups by -1. Some may be newer than the request. */
   keep(ordinals: Int32Array, { first, end }: GroupRange): void {
-    const groups = this.groupsOf(ordinals)
-    for (let i = 0; i < groups.length; i++) ordinals[i] |= ((groups[i] - first) | (end - 1 - groups[i])) >> 31
+    const numbers = this.#numbers
+    for (let i = 0; i < ordinals.length; i++) {
+      const at = 2 * ordinals[i]
+      const group = at < 0 || at >= numbers.length ? -1 : numbers[at] - 1
+      ordinals[i] |= ((group - first) | (end - 1 - group)) >> 31
+    }
   }
 
-  /** Counts from the group `first`. The result is negative for the ordinal -1. */
-  groupsOf(ordinals: Int32Array, first = 0): Int32Array {
-    return this.#take(ordinals, 0, first + 1)
+  /** Counts from the group `first`. The ordinals are those that `keep` has left, and -1 stays. `target` may be the same array. */
+  groupsOf(ordinals: Int32Array, first = 0, target: Int32Array = new Int32Array(ordinals.length)): Int32Array {
+    for (let i = 0; i < target.length; i++)
+      target[i] = ordinals[i] < 0 ? -1 : this.#numbers[2 * ordinals[i]] - 1 - first
+    return target
   }
 
   positionsOf(ordinals: Int32Array): Int32Array {
-    return this.#take(ordinals, 1, 1)
-  }
-
-  #take(ordinals: Int32Array, offset: number, base: number): Int32Array {
-    const [numbers, taken] = [this.#numbers, new Int32Array(ordinals.length)]
-    for (let i = 0; i < taken.length; i++) {
-      const at = 2 * ordinals[i]
-      taken[i] = at < 0 || at >= numbers.length ? -1 : numbers[at + offset] - base
-    }
-    return taken
+    const positions = new Int32Array(ordinals.length)
+    for (let i = 0; i < positions.length; i++)
+      positions[i] = ordinals[i] < 0 ? -1 : this.#numbers[2 * ordinals[i] + 1] - 1
+    return positions
   }
 }

@@ -8,8 +8,8 @@ import type { Tombstone } from '../../domain/tombstone.js'
 import type { Steps } from '../../domain/work/steps.js'
 import type { MemtableChunk } from '../../memtable/memtable-table.js'
 import { bucketAt, type Window } from '../../query/operators/window.js'
+import { identityOf } from '../identity-of.js'
 import { type MemtableSource, type Source, spanOf } from '../source-set.js'
-import { identityOf } from './identity-of.js'
 
 /** What decides the rows of a source. It keeps neither the file nor the memtable alive. */
 export interface SeenSource {

@@ -14,11 +14,11 @@ import { bucketEnd, bucketStart, printLength, type Window } from '../../query/op
 import type { AggregateRequest, GroupAggregates } from '../../query/scan.js'
 import type { ColumnCache } from '../blocks/column-cache.js'
 import type { CacheEntry } from '../blocks/newest-entries.js'
+import { identityOf } from '../identity-of.js'
 import type { OpenRead, Results } from '../open-read.js'
 import { clipToSources } from '../source-set.js'
 import { compareSources, type SeenSource, seeSource } from './compare-sources.js'
 import { type GroupIds, listGroupIds, matchGroups } from './group-ids.js'
-import { identityOf } from './identity-of.js'
 import { type BucketPart, type ByGroup, bucketJoiner } from './join-buckets.js'
 
 interface Entry extends CacheEntry {

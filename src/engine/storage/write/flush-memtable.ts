@@ -126,6 +126,7 @@ export async function flushMemtable(
       const dropped = addFiles(parts, alive, droppedIn(alive))
       tables.putTombstones(lateTombstones(memtable, alive, left))
       generations.forgetOldest(memtable)
+      parts.chunkColumns.forget()
       const replaced = recorded.map((tombstone): TombstoneChange => ({ kind: 'remove-tombstone', tombstone }))
       return joinRemoved([dropped, { removed: [], tombstones: replaced }])
     },
