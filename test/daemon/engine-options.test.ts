@@ -17,9 +17,9 @@ function budgetOf(limit: string): MemoryBudget {
 }
 
 test.each([
-  ['512m', 128, 64],
-  ['768m', 256, 96],
-  ['1g', 384, 128],
+  ['512m', 96, 64],
+  ['768m', 144, 96],
+  ['1g', 284, 128],
   ['2g', 967, 256],
 ])('with a memory.limit of %s, queries share %i MiB, and keep %i MiB beside any SQL', (limit, alone, least) => {
   const budget = budgetOf(limit)
@@ -34,18 +34,18 @@ test.each([
 
 test('SQL cannot have memory that queries hold', () => {
   const budget = budgetOf('1g')
-  budget.open().take(300 * MIB)
+  budget.open().take(200 * MIB)
   expect([budget.lend(84 * MIB), budget.lend(85 * MIB)]).toEqual([true, false])
-  expect(budget.byteCountMax).toBe(300 * MIB)
+  expect(budget.byteCountMax).toBe(200 * MIB)
 })
 
 test('a slow reader ends when SQL needs its memory', () => {
   const budget = budgetOf('1g')
   const reasons: string[] = []
   budget.addSlowReader({ query: null, byteCount: 150 * MIB, end: ({ message }) => reasons.push(message) })
-  budget.lend(200 * MIB)
+  budget.lend(100 * MIB)
   expect(reasons).toEqual([])
-  budget.lend(250 * MIB)
+  budget.lend(150 * MIB)
   expect(reasons).toEqual([expect.stringContaining('the slowest reader')])
 })
 
