@@ -17,7 +17,6 @@ import { createSystemClock } from './system-clock.js'
 
 /** For the program itself, its series, and its flushes and merges. */
 const OWN_MEMORY_BYTES = 400 * 2 ** 20
-const QUERY_MEMORY_BYTES_MIN = 64 * 2 ** 20
 /** On a small server the parts leave nothing, but they are seldom all full at once. */
 const POOL_SHARE_MIN = 3 / 16
 /** Queries keep this share beside any SQL. */
@@ -97,7 +96,7 @@ function toQueryMemory(values: ConfigValues): Pick<EngineOptions, 'queryMemoryBy
   const left = limit - OWN_MEMORY_BYTES - MEMORY_PARTS.reduce((sum, key) => sum + values[key], 0)
   const queryBytesMin = Math.floor(limit * QUERY_MEMORY_SHARE_MIN)
   const byteCount = Math.max(left + values['duckdb.memory-limit'], Math.floor(limit * POOL_SHARE_MIN))
-  const heapBytes = Math.max(QUERY_MEMORY_BYTES_MIN, getHeapStatistics().heap_size_limit / 2)
+  const heapBytes = getHeapStatistics().heap_size_limit / 2
   return { queryMemoryBytesMax: Math.min(byteCount, heapBytes), memoryPool: { byteCount, queryBytesMin } }
 }
 

@@ -56,11 +56,7 @@ export const FAILURE_CODES = {
     next: 'use another name; restore has --if-exists, config init has --force',
   },
   'too-new': { exit: 'conflict', meaning: 'a newer version wrote it', next: 'use that version, or a newer one' },
-  unsupported: {
-    exit: 'conflict',
-    meaning: 'a newer version wrote it, or the processor is too old',
-    next: 'see the hint',
-  },
+  unsupported: { exit: 'conflict', meaning: 'a newer version wrote it, or the CPU is too old', next: 'see the hint' },
   mismatch: { exit: 'mismatch', meaning: 'a check failed', next: 'see the output of the check' },
   damaged: {
     exit: 'mismatch',

@@ -109,7 +109,7 @@ export class EngineInspection implements Inspection {
   }
 
   get mergePlaceCount(): number {
-    return this.#parts.housekeeping.merges.placeCount
+    return this.#parts.state.options.mergeCountMax
   }
 
   shardGroups(): readonly ShardGroupFacts[] {

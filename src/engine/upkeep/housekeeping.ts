@@ -130,7 +130,7 @@ export class Housekeeping {
     return this.#merges.mergeNext(() => true, isWantedNow, oldFiles)
   }
 
-  get merges(): Pick<MergeRunner, 'running' | 'placeCount' | 'compactionCount'> {
+  get merges(): Pick<MergeRunner, 'running' | 'compactionCount'> {
     return this.#merges
   }
 

@@ -34,11 +34,6 @@ export class MergeRunner {
     this.#state = state
   }
 
-  /** How many merges may run at the same time. */
-  get placeCount(): number {
-    return this.#state.options.mergeCountMax
-  }
-
   /** Oldest first. */
   get running(): readonly RunningMerge[] {
     const nowMs = this.#state.options.monotonicMs()
@@ -61,7 +56,7 @@ export class MergeRunner {
     oldFiles?: readonly FileEntry[],
   ): Promise<DoneMerge | null> {
     while (!this.#isStopped) {
-      if (this.#running.size >= this.placeCount) {
+      if (this.#running.size >= this.#state.options.mergeCountMax) {
         await this.#nextEnd()
         continue
       }
