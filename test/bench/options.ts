@@ -20,6 +20,8 @@ const PARTS = [
   'repeated',
   'slow-reader',
   'growth',
+  'reads',
+  'panels',
   'churn',
   'tokens',
   'sites',
@@ -130,6 +132,8 @@ HYPERBYTE_INFLUXD1, HYPERBYTE_INFLUXD2 and HYPERBYTE_VICTORIA_METRICS name the p
                          of 200 items, with memory.limit = "512m"; --scale multiplies the days);
                          growth (of reads, with rows and fields); forms (tz, top, max-select-point and the start,
                          against their plain forms); writes (single points); visible (a point and its query);
+                         reads (CPU time of large reads of each function and type; only beside another checkout);
+                         panels (CPU time of k6's panels, of percentiles, and of selectors with a tag or a condition);
                          churn (memory while a million series come and go; --scale multiplies them);
                          tokens (devices with a token each against one user; --scale multiplies the requests);
                          sites (panels of one site among 1000, with a token for its tag and with an ordinary one);

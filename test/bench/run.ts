@@ -11,6 +11,7 @@ import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { rowCountOf } from './devops-load.js'
 import { type LoadFile, writeLoadFile } from './load-file.js'
+import { PANEL_LOADS, TYPED_LOADS } from './loads/large-reads.js'
 import { measureArchive } from './measure-archive.js'
 import { measureBackfill } from './measure-backfill.js'
 import { measureBackup } from './measure-backup.js'
@@ -37,6 +38,7 @@ import { measureMemory } from './measure-memory.js'
 import { measureNeighbours } from './measure-neighbours.js'
 import { measurePoints, measureVisible } from './measure-points.js'
 import { measureFresh, measureRecent, measureRepeated } from './measure-queries.js'
+import { measureReads } from './measure-reads.js'
 import { measureRepairs } from './measure-repairs.js'
 import { measureRestart } from './measure-restart.js'
 import { measureRollups } from './measure-rollups.js'
@@ -200,6 +202,14 @@ async function measureOtherParts(run: Run, measured: Measurements): Promise<void
   if (has('growth')) {
     announce('reads of more rows and of more fields')
     measured.growth = await measureGrowth(kinds.at(-1)!, workDir)
+  }
+  for (const [name, load] of Object.entries({ ...(has('reads') && TYPED_LOADS), ...(has('panels') && PANEL_LOADS) })) {
+    announce(`large reads of ${name}`)
+    const compared = name in TYPED_LOADS && run.otherDir === undefined ? kinds.slice(-1) : kinds
+    measured.reads = [
+      ...(measured.reads ?? []),
+      await measureReads(compared.map(withoutStallProbe), name, load, workDir),
+    ]
   }
   if (has('tokens')) {
     announce('a token for each device')

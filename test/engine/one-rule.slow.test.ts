@@ -28,7 +28,7 @@ function openMembers(): Promise<TestMembers> {
   let steps = 0n
   return TestMembers.open(NODES.length, (node) => ({
     nowNs: () => TEST_NOW_NS + BigInt(node) * 30_000n + steps++ * 1000n,
-    // The second one asks DuckDB for everything.
+    // The second one reads everything in file order.
     readLimits: node === 2 ? IN_FILE_ORDER : {},
   }))
 }

@@ -26,6 +26,7 @@ import type { MemoryResult } from '../measure-memory.js'
 import type { NeighbourResult } from '../measure-neighbours.js'
 import type { PointResult, VisibleResult } from '../measure-points.js'
 import type { QueryResult } from '../measure-queries.js'
+import type { ReadsResult } from '../measure-reads.js'
 import type { RepairsResult } from '../measure-repairs.js'
 import type { RestartResult } from '../measure-restart.js'
 import type { RollupsResult } from '../measure-rollups.js'
@@ -50,6 +51,7 @@ import { largeRows } from './large-rows.js'
 import { historyRows, loadRows, memoryRows, siteRows, smallMachineRows, tokenRows, trickleRows } from './load-rows.js'
 import { neighbourRows } from './neighbour-rows.js'
 import { openDashboardTables } from './open-dashboard-tables.js'
+import { readRows } from './read-rows.js'
 import { repairRows } from './repair-rows.js'
 import { atMost } from './row.js'
 import {
@@ -97,6 +99,7 @@ export type Measurements = {
   buckets?: BucketsResult
   console?: ConsoleResult
   churn?: ChurnResult
+  reads?: ReadsResult[]
   shapes?: ShapeResult[]
   forms?: FormResult[]
   sql?: SqlResult
@@ -148,6 +151,7 @@ export function renderReport(measured: Measurements): string {
     ...Object.entries(measured.console ?? {}).map(([load, ms]) =>
       atMost(`console, ${load}: ms to the first chart`, ms, 1000),
     ),
+    ...(measured.reads ?? []).flatMap(readRows),
     ...churnRows(measured.churn),
     ...shapeRows(measured.shapes ?? []),
     ...formRows(measured.forms),
@@ -205,6 +209,11 @@ export function listFailures(measured: Measurements): string[] {
       .flatMap(({ statements }) => statements)
       .filter(({ difference, isExplained }) => difference !== undefined && !isExplained)
       .map(({ text, difference }) => `${text}: the answers differ\n    ${difference}`),
+    ...(measured.reads ?? [])
+      .flatMap(({ reads }) => reads)
+      .flatMap(({ text, difference }) =>
+        difference === undefined ? [] : `${text}: the answers differ\n    ${difference}`,
+      ),
     ...(measured.openDashboard?.differences ?? []),
     ...(measured.visible ?? [])
       .filter(({ visible, written }) => visible < written)

@@ -67,7 +67,7 @@ test.each([
     const name = `m${round++}_`
     const lineOf = (i: number) => `${name}${i % 2 ? '2' : ''},host=${'abc'[i % 3]} f=${i},g=${i % 5} ${i * 5}000000000`
     await db.write(Array.from({ length: 18 }, (_, i) => lineOf(i + 1)).join('\n'))
-    if (place === 'DuckDB' && round % 2 === 0) await db.engine.flush()
+    if (place === 'file order' && round % 2 === 0) await db.engine.flush()
     const ask = (bucket: string) =>
       askFlux(
         db.engine,
@@ -81,7 +81,7 @@ test.each([
     expect(expected).not.toEqual([])
     expect(await ask('db')).toEqual(expected)
   })
-  await fc.assert(property, { seed: SEED, numRuns: repetitions({ short: place === 'DuckDB' ? 8 : 30, long: 500 }) })
+  await fc.assert(property, { seed: SEED, numRuns: repetitions({ short: 30, long: 500 }) })
 })
 
 /** Reads the first table, makes the change, and returns the values of all tables. */

@@ -1,14 +1,16 @@
 import { expect, onTestFinished, test } from 'vitest'
 import type { EngineOptions } from '../../../src/engine/index.js'
 import { IN_FILE_ORDER, openTestEngine, queryRequestOf, type TestEngine } from '../open-test-engine.js'
+import { askSql } from '../sql-query/ask-sql.js'
 
 const HOSTS = 400
 const TIMES = 1000
 const FIELDS = [...'abcdefgh']
 
-/** DuckDB has the least memory that is allowed, and answers every query. */
+/** DuckDB has the least memory that is allowed, and InfluxQL reads in file order, 4 MiB at a time. */
 async function openSmallServer(options: Partial<EngineOptions> = {}): Promise<TestEngine> {
-  const db = await openTestEngine({ duckdbMemoryBytesMax: 64 * 2 ** 20, readLimits: IN_FILE_ORDER, ...options })
+  const readLimits = { ...IN_FILE_ORDER, partBytesMax: 4 * 2 ** 20 }
+  const db = await openTestEngine({ duckdbMemoryBytesMax: 64 * 2 ** 20, readLimits, ...options })
   onTestFinished(() => db.remove())
   return db
 }
@@ -31,6 +33,8 @@ test.each([
   const others = FIELDS.slice(2).map((name) => `count(${name})`)
   const [totals] = await db.ask(`SELECT sum(a) AS a, sum(b) AS b, count(s) AS s, ${others.join(' + ')} AS n FROM m`)
   expect(totals).toBe(`m | time=0 a=${rowCount + 10} b=${rowCount + 4} s=${rowCount} n=${6 * rowCount}`)
+  const inSql = await askSql(db.engine, `SELECT sum(a), sum(b), count(s), ${others.join(' + ')} FROM m`)
+  expect(inSql.flat().map(Number)).toEqual([rowCount + 10, rowCount + 4, rowCount, 6 * rowCount])
   expect(await db.ask('SELECT a, b, c, host FROM m WHERE a > 1')).toEqual([
     `m | time=${early} a=5 b=1 c=1 host=1`,
     `m | time=${late} a=7 b=4 c=1 host=2`,
@@ -80,6 +84,10 @@ test.each(['v', 'file_index'])(
       .sort((a, b) => a.host - b.host || a.time - b.time)
       .map(({ host, time, value }) => `m host=${host} | time=${time} ${field}=${value} s=x`)
     expect(await db.ask(`SELECT ${field}, s FROM m GROUP BY host`)).toEqual(expected)
+    const inSql = await askSql(db.engine, `SELECT host, epoch_ns(time), ${field}, s FROM m ORDER BY 1, 2`)
+    expect(inSql.map(([host, time, value, s]) => `m host=${host} | time=${time} ${field}=${value} s=${s}`)).toEqual(
+      expected,
+    )
     await db.engine.requireFiles().compact()
     expect(await db.ask(`SELECT ${field}, s FROM m GROUP BY host`)).toEqual(expected)
   },
@@ -101,6 +109,7 @@ test.each([false, true])(
     await db.ask(`DELETE FROM m WHERE hall = 'a' AND time = 99`)
     const count = 200 * 99 - 60 * 10
     expect(await db.ask('SELECT count(v), sum(v) FROM m')).toEqual([`m | time=0 count=${count} sum=${count}`])
+    expect((await askSql(db.engine, 'SELECT count(v), sum(v) FROM m')).flat().map(Number)).toEqual([count, count])
     expect(await db.ask(`SELECT v FROM m WHERE host = '21' AND time < 3`)).toEqual(['m | time=0 v=1', 'm | time=2 v=1'])
   },
 )

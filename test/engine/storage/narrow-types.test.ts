@@ -90,7 +90,7 @@ test.each([
   expect(db.engine.observe.inspection.files().map(({ file }) => file.columns.length)).toEqual([1, 1])
 })
 
-test('rows in memory with a field in several types need no DuckDB, and give its answers', async () => {
+test('rows in memory with a field in several types give the same answers series by series as in file order', async () => {
   const questions = ['v', 'v::integer', 'v::string', 'last(v), first(v)', 'count(v), sum(v)', 'max(v), w', 'count(*)']
   const sparse = Array.from({ length: 70 }, (_, i) => `m f${i}=1 ${10 + i}`)
   const answers: string[][][] = []
@@ -105,8 +105,6 @@ test('rows in memory with a field in several types need no DuckDB, and give its 
   }
   expect(answers[1]).toEqual(answers[0])
   expect(answers[1].slice(3, 5).flat()).toEqual(['m | time=0 last=4 first=3', 'm | time=0 count=3 sum=8.5'])
-  for (const columns of questions)
-    expect(String(await db.ask(`EXPLAIN ANALYZE SELECT ${columns} FROM m`))).toMatch(/way: (?!sql)/)
 })
 
 test('of a file that has a value in two types, a read takes the requested one', () => {

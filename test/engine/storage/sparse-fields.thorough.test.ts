@@ -150,7 +150,7 @@ test('the highest stamp wins each field, in whatever order the records arrive', 
   await model.check(members.at(1))
 })
 
-test('a merge of several row groups keeps each value, and DuckDB reads the same', async () => {
+test('a merge of several row groups keeps each value, and a read in file order finds the same', async () => {
   const model = new Model(3, 30_000)
   let db = await openTestEngine({ hasHousekeeping: false, readLimits: { sparseFieldsMin: 50 } })
   onTestFinished(() => db.remove())
@@ -184,8 +184,8 @@ test('one request may bring 5,000 measurements of 15 fields', async () => {
   await db.ask('DROP DATABASE db')
 })
 
-test('a condition over hundreds of fields needs no memory of DuckDB', async () => {
-  const small = await openTestEngine({ duckdbMemoryBytesMax: 64 * 2 ** 20 })
+test('a condition over hundreds of fields counts the values of each', async () => {
+  const small = await openTestEngine()
   try {
     await small.write(Array.from({ length: 3000 }, (_, i) => `m,d=${i % 4} a=${i},f${i % 500}=1 ${i}`).join('\n'))
     for (const _ of ['in memory', 'in a file']) {

@@ -38,7 +38,7 @@ export function generateSeamHistory(seed: number, roundCount: number): History {
     steps.push(...some(), read(dice))
   }
   steps.push(...undo(dice), read(dice))
-  // Reading the wide rows of rollups by SQL is slow, so most histories keep the default ways of reading.
+  // Reading the wide rows of rollups with forced thresholds is slow, so most histories keep the default ways of reading.
   const tuned = <T extends object>(each: T): T =>
     'tuning' in each && seed % 20 !== 0 ? { ...each, tuning: (each.tuning as number) * DEFAULT_READS } : each
   return { setting: tuned(dice.setting), steps: steps.map((step) => ({ ...tuned(step), node: dice.below(3) })) }

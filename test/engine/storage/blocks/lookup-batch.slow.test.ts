@@ -41,7 +41,7 @@ function questionsOf(random: Random): string[] {
 }
 
 test.each(SEEDS)(
-  'many batches give the answers of DuckDB to queries at once, while the disk is slow at times (seed %i)',
+  'many batches give the answers of the operators to queries at once, while the disk is slow at times (seed %i)',
   async (seed) => {
     const random = new Random(seed)
     let db = await openTestEngine({ hasHousekeeping: false, durability: 'os_default', readLimits: BY_OPERATORS })

@@ -35,7 +35,7 @@ function fileOf({ dataDir }: TestEngine): string {
 }
 
 test.each([9, 1])(
-  'with a jitter below %i, pages give the answers of DuckDB, also with overwrites and deletes, and after a merge',
+  'with a jitter below %i, pages give the answers of the operators, also with overwrites and deletes, and after a merge',
   async (jitter) => {
     let db = await openFilled([15_000, 3, 1024, 6000, 700, 2049], jitter)
     onTestFinished(() => db.remove())
