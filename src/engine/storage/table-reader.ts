@@ -42,7 +42,7 @@ import { measureDensity } from './blocks/sparse/measure-density.js'
 import { findVisibleSeries, hasVisibleRows } from './blocks/visible-series.js'
 import type { OpenedFiles } from './cold/cold-reads.js'
 import { visibleColdSeries } from './cold/cold-series.js'
-import { fetchAhead, fetchFirstBlocks, neededColumns } from './cold/fetch-ahead.js'
+import { fetchAhead, neededColumns } from './cold/fetch-ahead.js'
 import { growingRanges } from './cold/growing-ranges.js'
 import { digestFiles } from './digest/digest-files.js'
 import type { DigestQuery } from './digest/digest-rows.js'
@@ -403,13 +403,7 @@ export class TableReader implements Scanner {
   }
 
   #forWalk(context: BlockContext, signal: EndSignal): WalkContext {
-    const { cold } = this.#parts.files
-    return {
-      ...context,
-      chunkColumns: this.#parts.chunkColumns,
-      fetchFirst: async (places) =>
-        cold ? await fetchFirstBlocks(context.reader, cold, places, signal) : places.length,
-    }
+    return { ...context, chunkColumns: this.#parts.chunkColumns, cold: this.#parts.files.cold, signal }
   }
 
   #searchEnds(request: AggregateRequest, read: OpenRead, search: SearchPlan): AsyncIterable<GroupAggregates> {

@@ -5,7 +5,14 @@ import { MemoryBudget } from '../../../src/engine/domain/work/memory-budget.js'
 import { Random } from '../../support/random.js'
 import { repetitions } from '../../support/repetitions.js'
 import { seedsFrom } from '../../support/seed.js'
-import { BY_OPERATORS, IN_FILE_ORDER, IN_PARTS, openTestEngine, type TestEngine } from '../open-test-engine.js'
+import {
+  BY_OPERATORS,
+  IN_FILE_ORDER,
+  IN_PARTS,
+  openTestEngine,
+  queryRequestOf,
+  type TestEngine,
+} from '../open-test-engine.js'
 
 const LIMITS = {
   kernel: { fewRows: 0 },
@@ -152,4 +159,23 @@ test('the kept columns of a memtable follow its new rows, deletes and flushes', 
   await db.engine.flush()
   await db.write('m,host=0 v=1 1')
   expect(await sum()).toBe('m | time=0 sum=401')
+})
+
+test('scans that begin together make their parts smaller instead of failing', async () => {
+  const readLimits = { ...IN_FILE_ORDER, partBytesMin: 2 ** 16 }
+  const db = await openTestEngine({ readLimits, queryMemoryBytesMax: 2 ** 22, hasHousekeeping: false })
+  onTestFinished(() => db.remove())
+  await db.write(Array.from({ length: 30_000 }, (_, i) => `m,host=${i % 100} v=${i} ${i}`).join('\n'))
+  await db.engine.flush()
+  const readers = Array.from({ length: 8 }, () => db.engine.query(queryRequestOf('SELECT v FROM m WHERE v >= 0', 'db')))
+  const counts = readers.map(async (events) => {
+    let count = 0
+    for await (const event of events) {
+      if (event.kind === 'frame') count += event.frame.rowCount
+      else expect(event.error).toBe(null)
+      await new Promise(setImmediate)
+    }
+    return count
+  })
+  expect(await Promise.all(counts)).toEqual(Array(8).fill(30_000))
 })

@@ -9,6 +9,7 @@ import { groupTotalsBytes } from '../../query/operators/cell-totals.js'
 import type { AggregateRequest, GroupAggregates } from '../../query/scan.js'
 import type { KernelPlan } from '../plan/plan-read.js'
 import type { SourceSet } from '../source-set.js'
+import { reserveMemory } from './gathered-values.js'
 import { GroupFolder } from './group-folder.js'
 import type { BlockContext } from './lookup-batch.js'
 import { RowMasker } from './mask-rows.js'
@@ -42,13 +43,11 @@ export async function* aggregateInKernel(
     values: fields.map(({ type }, field) => (needsValues(field) ? null : type)),
   })
   const share = memory.open()
-  let usedBytes = groupTotalsBytes(buckets.count, calls.length)
-  const takeMemory = (byteCount: number) => share.hold(Math.max(reservedBytes, (usedBytes += byteCount)))
-  const folder = new GroupFolder(request, buckets, takeMemory)
   const masker = new RowMasker(fields)
   const groupCountMax = Math.ceil(RESULT_VALUES_MAX / (buckets.count * calls.length))
   try {
-    takeMemory(0)
+    const takeMemory = reserveMemory(share, groupTotalsBytes(buckets.count, calls.length), reservedBytes)
+    const folder = new GroupFolder(request, buckets, takeMemory)
     for await (const batch of reader.readGroups()) {
       if (hasFilter) await finishWith(addMasks(batch, masker), context.pause)
       for (let from = 0, to = 0; from < batch.length; from = to, await context.pause()) {

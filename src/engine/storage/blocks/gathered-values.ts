@@ -5,6 +5,7 @@
 
 import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import { pooledValues } from '../../domain/columns/pooled-values.js'
+import type { MemoryShare } from '../../domain/work/memory-budget.js'
 import { selectInSteps } from '../../domain/work/select-in-steps.js'
 import { sortInSteps } from '../../domain/work/sort-in-steps.js'
 import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
@@ -27,6 +28,13 @@ const VALUES_PER_STEP = 8 * PIECE_ROWS
 
 /** Throws `limit-exceeded`. */
 export type TakeMemory = (byteCount: number) => void
+
+/** Holds the bytes of the totals and a reserve at once, so that the plans of other reads see them. Further bytes come out of the reserve first. */
+export function reserveMemory(share: MemoryShare, totalsBytes: number, reservedBytes: number): TakeMemory {
+  let usedBytes = 0
+  share.hold(totalsBytes + reservedBytes)
+  return (byteCount) => share.hold(totalsBytes + Math.max(reservedBytes, (usedBytes += byteCount)))
+}
 
 export type NumberType = 'float' | 'integer' | 'unsigned'
 

@@ -91,7 +91,7 @@ export async function fetchFirstBlocks(
   return count
 }
 
-async function fetchLayouts(
+export async function fetchLayouts(
   reader: FileReader,
   files: readonly FileEntry[],
   signal: EndSignal,

@@ -7,11 +7,12 @@ import { sumBy } from 'es-toolkit'
 import type { Column } from '../../domain/columns/column.js'
 import { takeTimes } from '../../domain/columns/take-values.js'
 import type { TimeRange } from '../../domain/time-range.js'
-import type { MemoryShare } from '../../domain/work/memory-budget.js'
+import type { MemoryShare, QueryMemory } from '../../domain/work/memory-budget.js'
 import { finishWith, mapColumnsInSteps } from '../../domain/work/steps.js'
 import type { ScanField } from '../../query/scan.js'
 import { STRING_BYTES, takeRows } from '../blocks/compact-column.js'
 import { concatColumns } from '../concat-columns.js'
+import type { FileOrderPlan } from '../plan/plan-read.js'
 import type { Piece } from './walk-sources.js'
 
 export interface CollectedRows {
@@ -26,12 +27,20 @@ export interface Room {
   readonly share: MemoryShare
   readonly byteCountMax: number
   readonly pause: () => Promise<void>
+  fits(byteCount: number): boolean
 }
 
 /** The next part is meant to take this share of the room. */
 const FILL = 0.7
 /** A part is at most this many times as long or as short as the one before. */
 const GROWTH = 4
+
+/** Reads that began together all saw the same free memory. So a part also overflows when queries hold more than half of theirs. */
+export function openRoom(memory: QueryMemory, { partBytes, partBytesMin }: FileOrderPlan, pause: Room['pause']): Room {
+  const fits = (byteCount: number) =>
+    byteCount <= partBytes && (byteCount <= partBytesMin || memory.heldBytes <= memory.byteCountMax / 2)
+  return { share: memory.open(), byteCountMax: partBytes, pause, fits }
+}
 
 /** The time, the series and each value are copied twice, and the sort takes about 20 bytes. */
 export function collectedBytes(fieldCount: number): number {
@@ -42,17 +51,18 @@ export function collectedBytes(fieldCount: number): number {
 export async function collectRows(
   pieces: AsyncIterable<Piece>,
   fields: readonly ScanField[],
-  { share, byteCountMax, pause }: Room,
+  { share, pause, fits }: Room,
 ): Promise<CollectedRows | null> {
   const copies: { columns: Column[]; from: 0; to: number; series: Int32Array }[] = []
   let byteCount = 0
+  share.release()
   for await (const piece of pieces) {
     const rows = listCounted(piece.series)
     if (rows.length === 0) continue
     const taken = mapColumnsInSteps(fields, rows.length, ({ type }, i) => takeRows(piece.columns[i], rows, type))
     const columns = await finishWith(taken, pause)
     byteCount += rows.length * collectedBytes(fields.length) + sumBy(columns, textBytesOf)
-    if (byteCount > byteCountMax) return null
+    if (!fits(byteCount)) return null
     share.hold(byteCount)
     columns.push({ type: 'time', values: takeTimes(piece.times.values, rows), validity: null })
     copies.push({ columns, from: 0, to: rows.length, series: takeNumbers(piece.series, rows) })
@@ -119,7 +129,7 @@ export async function* collectInSpans(
   room: Room,
 ): AsyncGenerator<CollectedRows> {
   const collect = (span: TimeRange) =>
-    collectRows(walk(span), fields, span.endNs - span.startNs > 1n ? room : { ...room, byteCountMax: Infinity })
+    collectRows(walk(span), fields, span.endNs - span.startNs > 1n ? room : { ...room, fits: () => true })
   for await (const { rows } of inParts(range, { ...cutting, byteCountMax: room.byteCountMax }, collect))
     if (rows!.series.length > 0) yield rows!
 }

@@ -10,7 +10,6 @@ import type { TimeRange } from '../../domain/time-range.js'
 import type { QueryMemory } from '../../domain/work/memory-budget.js'
 import { countUp } from '../../domain/work/sort-in-steps.js'
 import { finishWith, type Pieces } from '../../domain/work/steps.js'
-import type { Buckets } from '../../query/operators/bucket-fold.js'
 import { CellTotals, groupTotalsBytes } from '../../query/operators/cell-totals.js'
 import {
   type AggregateRequest,
@@ -20,11 +19,12 @@ import {
   type ScanRequest,
 } from '../../query/scan.js'
 import { isAnyValid } from '../blocks/first-rows.js'
+import { reserveMemory } from '../blocks/gathered-values.js'
 import { GroupFolder } from '../blocks/group-folder.js'
 import { takePieces } from '../blocks/merge-series.js'
-import type { FileOrderPlan } from '../plan/plan-read.js'
+import type { FileOrderPlan, Folding } from '../plan/plan-read.js'
 import { clipToSources, type SourceSet } from '../source-set.js'
-import { type CollectedRows, collectedBytes, collectInSpans, collectRows, inParts } from './collect-rows.js'
+import { type CollectedRows, collectedBytes, collectInSpans, collectRows, inParts, openRoom } from './collect-rows.js'
 import { PointWalker } from './walk-points.js'
 import type { WalkContext } from './walk-sources.js'
 import type { WantedSeries } from './wanted-series.js'
@@ -33,7 +33,7 @@ export async function* aggregateInFileOrder(
   context: WalkContext,
   set: SourceSet,
   request: AggregateRequest,
-  plan: FileOrderPlan & { readonly buckets: Buckets },
+  plan: FileOrderPlan & Folding,
   memory: QueryMemory,
 ): AsyncGenerator<GroupAggregates> {
   const { groups, calls } = request
@@ -46,8 +46,8 @@ export async function* aggregateInFileOrder(
   try {
     for (let first = 0, end = 0; first < groups.length; first = end) {
       end = Math.min(groups.length, first + Math.ceil(partBytes / groupBytes))
-      share.hold((end - first) * groupBytes)
-      const folder = new GroupFolder(request, buckets, (byteCount) => share.take(byteCount), end - first)
+      const takeMemory = reserveMemory(share, (end - first) * groupBytes, plan.reservedBytes)
+      const folder = new GroupFolder(request, buckets, takeMemory, end - first)
       const totals = new CellTotals(end - first, buckets.count, calls.length)
       for await (const piece of walker.walk({ first, end }, range))
         await finishWith(
@@ -77,7 +77,7 @@ export async function* scanInFileOrder(
   if (range === null) return
   const walker = new PointWalker(context, set, request, plan, memory)
   const fields = request.fields.slice(0, request.outputFieldCount)
-  const room = { share: memory.open(), byteCountMax: plan.partBytes, pause }
+  const room = openRoom(memory, plan, pause)
   // A condition mostly lets few rows pass.
   const firstShare = plan.filter === null ? plan.partBytes / (plan.rowCount * collectedBytes(fields.length)) : 1
   const rowsLeft = new Float64Array(groups.length).fill(request.rowLimitPerGroup || Number.POSITIVE_INFINITY)

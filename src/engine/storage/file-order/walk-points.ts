@@ -3,7 +3,7 @@
  * point. The rows inside them are collected and sorted first, so that the newest value of each field wins before the condition sees it.
  */
 
-import { isValid } from '../../domain/columns/column.js'
+import { type Column, isValid } from '../../domain/columns/column.js'
 import { halvesOf } from '../../domain/columns/halves-of.js'
 import { orderByTime, sortByDigit } from '../../domain/columns/order-by-time.js'
 import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
@@ -15,12 +15,13 @@ import { finishWith, mapColumnsInSteps, PIECE_ROWS, type Steps } from '../../dom
 import type { Expr } from '../../influxql/ast.js'
 import { compileRowCondition, findPassing } from '../../query/operators/row-condition.js'
 import type { ScanRequest } from '../../query/scan.js'
+import { countSeries } from '../blocks/choose-pages.js'
 import { lookUpIn, RowMasker } from '../blocks/mask-rows.js'
 import { sliceOf } from '../blocks/row-slice.js'
 import { newestValidRows } from '../blocks/series-segment.js'
 import type { FileOrderPlan } from '../plan/plan-read.js'
 import { estimateRows, isRanked, type SourceSet } from '../source-set.js'
-import { type CollectedRows, collectedBytes, collectInSpans, takeNumbers } from './collect-rows.js'
+import { type CollectedRows, collectedBytes, collectInSpans, openRoom, takeNumbers } from './collect-rows.js'
 import { dropUnmasked, type Piece, type Walk, type WalkContext, walkSources } from './walk-sources.js'
 import { type GroupRange, WantedSeries } from './wanted-series.js'
 
@@ -50,13 +51,24 @@ export class PointWalker {
 
   /** Returns the points of these groups, in no order unless the plan asks for it. */
   async *walk({ first, end }: GroupRange, range: TimeRange): AsyncGenerator<Piece> {
-    const { groups, fields } = this.#request
+    const [groups, { fields }] = [this.#request.groups.slice(first, end), this.#request]
     const spans = this.#set.dirtySpans.map(({ minNs, maxNs }) =>
       intersection(range, { startNs: minNs, endNs: maxNs + 1n }),
     )
     const skipped = this.#plan.isSorted ? [range] : coarsenRanges(rangeSetOf(spans), DIRTY_RANGES_MAX)
     const [filter, masker] = [this.#plan.filter ?? null, new RowMasker(fields)]
-    const walk = { groups, wanted: this.wanted, first, end, fields, range, skipped, filter, masker }
+    const walk = {
+      groups,
+      seriesCount: countSeries(groups),
+      wanted: this.wanted,
+      first,
+      end,
+      fields,
+      range,
+      skipped,
+      filter,
+      masker,
+    }
     const isAllDirty = skipped.some(({ startNs, endNs }) => startNs <= range.startNs && endNs >= range.endNs)
     const walks = skipped.map((dirty) => this.#walkDirty({ ...walk, range: dirty }))
     for (const pieces of isAllDirty ? walks : [walkSources(this.#context, this.#set.sources, walk), ...walks]) {
@@ -75,11 +87,8 @@ export class PointWalker {
     const fields = hasStamps ? [...walk.fields, STAMP_FIELD] : walk.fields
     const walkSpan = (range: TimeRange) =>
       walkSources(this.#context, sources, { ...walk, fields, range, skipped: [], filter: null })
-    const room = { share: this.#memory.open(), byteCountMax: this.#plan.partBytes, pause }
-    const rowCount =
-      estimateRows(sources, walk.range) *
-      Math.min(1, wanted.count / tableSeriesCount) *
-      ((walk.end - walk.first) / walk.groups.length)
+    const room = openRoom(this.#memory, this.#plan, pause)
+    const rowCount = estimateRows(sources, walk.range) * Math.min(1, walk.seriesCount / tableSeriesCount)
     const cutting = { firstShare: room.byteCountMax / (rowCount * collectedBytes(fields.length)), isDescending: false }
     try {
       for await (const rows of collectInSpans(walk.range, cutting, { walk: walkSpan, fields }, room)) {
@@ -117,13 +126,16 @@ function* sortPoints(
   hasStamps: boolean,
   wanted: WantedSeries,
 ): Steps<Int32Array> {
-  const { values, validity } = columns.at(-1) ?? {}
-  // Rows from before the cluster have no stamp.
-  const stampOf = (stamp: bigint, row: number) => (isValid(validity!, row) ? stamp : 0n)
-  const byStamp = hasStamps ? yield* orderByTime((values as BigInt64Array).map(stampOf)) : undefined
+  const byStamp = hasStamps ? yield* orderByTime(stampsOf(columns.at(-1)!)) : undefined
   const byTime = yield* orderByTime(times, byStamp)
   yield null
   return sortByDigit(byTime, wanted.positionsOf(series), wanted.count)
+}
+
+/** Rows from before the cluster have no stamp, and get the lowest one. */
+function stampsOf({ values, validity }: Column): BigInt64Array {
+  for (let row = 0; validity !== null && row < values.length; row++) if (!isValid(validity, row)) values[row] = 0n
+  return values as BigInt64Array
 }
 
 function isSamePoint(series: Int32Array, halves: Int32Array, a: number, b: number): boolean {

@@ -7,22 +7,27 @@ import { chunk as inBatches } from 'es-toolkit'
 import { halvesOf, splitInteger } from '../../domain/columns/halves-of.js'
 import { ALL_TIME, isInside, type TimeRange, type TimeSpan } from '../../domain/time-range.js'
 import { hiddenRanges, hidesSeries } from '../../domain/tombstone.js'
+import type { EndSignal } from '../../domain/work/ending.js'
 import { addWork, isStepOver } from '../../domain/work/step-meter.js'
 import { finishWith, type Steps } from '../../domain/work/steps.js'
 import type { Expr } from '../../influxql/ast.js'
 import type { MemtableChunk } from '../../memtable/memtable-table.js'
 import type { FileLayout } from '../../parquet/file-layout.js'
 import type { ScanField, ScanGroup } from '../../query/scan.js'
+import { isCold } from '../../registry/file-entry.js'
+import { GETS_AT_A_TIME } from '../../tier/object-requests.js'
 import { firstRowFrom, timesOf } from '../blocks/block-times.js'
 import { type BlockColumn, castRows, expandColumn } from '../blocks/compact-column.js'
 import type { Block } from '../blocks/file-reader.js'
 import type { BlockContext } from '../blocks/lookup-batch.js'
 import type { RowMasker } from '../blocks/mask-rows.js'
 import { coalesce } from '../blocks/read-memtable-series.js'
-import { type BlockColumns, READS_AT_ONCE } from '../blocks/read-parts.js'
+import type { BlockColumns } from '../blocks/read-parts.js'
 import type { RowSlice } from '../blocks/row-slice.js'
 import { chooseBlocks } from '../blocks/visible-series.js'
 import { weighRow } from '../blocks/weigh-row.js'
+import type { ColdFiles } from '../cold/cold-files.js'
+import { fetchFirstBlocks, fetchLayouts } from '../cold/fetch-ahead.js'
 import { type FileSource, filesOf, type MemtableSource, type Source, spanOf } from '../source-set.js'
 import { clipSpan, reachesInto } from '../time-span.js'
 import type { ChunkColumns } from './chunk-columns.js'
@@ -30,12 +35,15 @@ import type { GroupRange, WantedSeries } from './wanted-series.js'
 
 export interface WalkContext extends BlockContext {
   readonly chunkColumns: ChunkColumns
-  /** Fetches the first of these blocks if they are cold, and returns how many are ready. */
-  fetchFirst(places: readonly BlockColumns[]): Promise<number>
+  /** Null when no file is cold. */
+  readonly cold: ColdFiles | null
+  readonly signal: EndSignal
 }
 
 export interface Walk extends GroupRange {
+  /** Those from `first` to `end`, and the number of their series. */
   readonly groups: readonly ScanGroup[]
+  readonly seriesCount: number
   readonly wanted: WantedSeries
   readonly fields: readonly ScanField[]
   readonly range: TimeRange
@@ -53,21 +61,21 @@ export interface Piece extends RowSlice {
 
 /** Returns the rows of the oldest source first. A point may have several. */
 export async function* walkSources(context: WalkContext, all: readonly Source[], walk: Walk): AsyncGenerator<Piece> {
-  const { reader, pause } = context
+  const { reader, cold, signal, pause } = context
   const sources = all.filter((source) => reachesInto(spanOf(source), walk.range))
   let readBytes = 0
   // One large read must not push everything else out of the cache.
   const keeps = (byteCount: number): boolean => (readBytes += byteCount) < reader.scanByteCountMax
   const isKept = ({ layout, block, columns }: BlockColumns) =>
     keeps(layout.rowCountOf(block) * weighRow(layout, columns))
-  for (const files of inBatches(
-    sources.filter((source) => source.kind === 'file'),
-    READS_AT_ONCE,
-  )) {
+  const fileSources = sources.filter((source) => source.kind === 'file')
+  for (const files of inBatches(fileSources, GETS_AT_A_TIME)) {
+    await fetchLayouts(reader, filesOf({ sources: files }).filter(isCold), signal)
     const layouts = await reader.layouts(filesOf({ sources: files }), pause)
     const places = files.flatMap((source, i) => listBlocks(context, source, layouts[i], walk))
     for (let i = 0, fetchedCount = 0; i < places.length; i++, await pause()) {
-      if (i === fetchedCount) fetchedCount += await context.fetchFirst(places.slice(i))
+      if (cold !== null && i === fetchedCount)
+        fetchedCount += await fetchFirstBlocks(reader, cold, places.slice(i), signal)
       const block = reader.cachedBlock(places[i]) ?? (await reader.blocks([places[i]], isKept))[0]
       const piece = await finishWith(pieceOfBlock(context, places[i], block, walk), pause)
       if (piece !== null) yield piece
@@ -95,7 +103,7 @@ function listBlocks(
   walk: Walk,
 ): WalkedBlock[] {
   const { file } = source
-  const { groups, wanted, fields, range } = walk
+  const { groups, seriesCount, fields, range } = walk
   const names = new Set(fields.map(({ name }) => name))
   const columns = file.columns.filter(({ kind, name }) => kind === 'field' && names.has(name))
   const byName = Map.groupBy(columns.keys(), (i) => columns[i].name)
@@ -104,7 +112,7 @@ function listBlocks(
   const { times } = layout.keyBounds
   const listIds = () =>
     groups.flatMap(({ parts }) => parts.flatMap(({ series }) => Array.from(series, (each) => seriesTable.idOf(each))))
-  return [...chooseBlocks(layout, wanted.count, listIds)]
+  return [...chooseBlocks(layout, seriesCount, listIds)]
     .filter((block) => times === null || reachesInto({ minNs: times.min[block], maxNs: times.max[block] }, range))
     .map((block) => ({ source, file, layout, block, columns, indexes }))
 }

@@ -43,12 +43,15 @@ export interface BlocksPlan {
   readonly spans?: readonly TimeRange[]
 }
 
-export interface KernelPlan {
-  readonly kind: 'kernel'
+export interface Folding {
   readonly buckets: Buckets
-  readonly hasFilter: boolean
-  /** The read takes this much of the memory that queries share at once, so that the plans of its neighbours see it. */
+  /** The memory for the functions that gather their values. */
   readonly reservedBytes: number
+}
+
+export interface KernelPlan extends Folding {
+  readonly kind: 'kernel'
+  readonly hasFilter: boolean
   /** The blocks do not fit into the cache. So the read takes the pages of each series, and decodes each row once. */
   readonly isStreamed: boolean
 }
@@ -69,6 +72,7 @@ export interface FileOrderPlan {
   readonly rowCount: number
   /** The memory for the rows or totals that the read has at a time. */
   readonly partBytes: number
+  readonly partBytesMin: number
   /** The points are needed by series and time, so that sums of floats have InfluxDB's last digits. */
   readonly isSorted?: boolean
 }
@@ -84,7 +88,7 @@ export type AggregatePlan = { readonly reason: string } & (
   | SparsePlan
   | { readonly kind: 'ends' }
   | KernelPlan
-  | (FileOrderPlan & { readonly buckets: Buckets })
+  | (FileOrderPlan & Folding)
 )
 
 export type ReadPlan = ScanPlan | AggregatePlan
@@ -145,8 +149,16 @@ export function planScan(request: ScanRequest, facts: ReadFacts, limits: ReadLim
 /** The request must want only ends, or be worth aggregating. A part of its range then has a plan too, whatever has changed since. */
 export function planAggregate(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): AggregatePlan {
   const buckets = bucketsOf(request, facts)
+  const reservedBytes = facts.isBesideCached
+    ? 0
+    : Math.min(gatheredBytesOf(request, facts), Math.max(0, facts.memory.freeBytes))
   const isSorted = facts.sources.rowCount < limits.fewRows && request.calls.some((call) => addsFloats(request, call))
-  const walk = (reason: string): AggregatePlan => ({ ...inFileOrder(reason, facts, limits), buckets, isSorted })
+  const walk = (reason: string): AggregatePlan => ({
+    ...inFileOrder(reason, facts, limits),
+    buckets,
+    reservedBytes,
+    isSorted,
+  })
   if (facts.isFetchTooLarge) return walk(LARGE_FETCH)
   if (facts.sources.hasMixedTypes) return walk(MIXED_TYPES)
   const fitsEnds = wantsOnlyEnds(request) && canReadEnds(1, 1, facts, limits)
@@ -160,9 +172,6 @@ export function planAggregate(request: AggregateRequest, facts: ReadFacts, limit
   const objection = facts.isBesideCached ? null : objectToKernel(request, facts, limits)
   if (objection !== null) return walk(objection)
   const isStreamed = (facts.blocks?.byteCount ?? 0) > facts.memory.cacheBytes
-  const reservedBytes = facts.isBesideCached
-    ? 0
-    : Math.min(gatheredBytesOf(request, facts), Math.max(0, facts.memory.freeBytes))
   const hasFilter = facts.groups.filter !== null
   return { kind: 'kernel', buckets, hasFilter, reservedBytes, isStreamed, reason: 'the functions are simple' }
 }
@@ -251,7 +260,14 @@ function inFileOrder(
   limits: ReadLimits,
 ): FileOrderPlan & { reason: string } {
   const partBytes = Math.min(limits.partBytesMax, Math.max(limits.partBytesMin, memory.freeBytes / 2))
-  return { kind: 'file-order', filter: groups.filter, rowCount: sources.rowCount, partBytes, reason }
+  return {
+    kind: 'file-order',
+    filter: groups.filter,
+    rowCount: sources.rowCount,
+    partBytes,
+    partBytesMin: limits.partBytesMin,
+    reason,
+  }
 }
 
 function isFew(rowCount: number, fieldCount: number, limits: ReadLimits): boolean {

@@ -57,7 +57,7 @@ export const READ_LIMITS = {
   cachedShareMax: 1 / 2,
   /** The memory for the rows or totals that a read in file order has at a time. Each further part costs another walk. */
   partBytesMin: 4 * 2 ** 20,
-  partBytesMax: 128 * 2 ** 20,
+  partBytesMax: 64 * 2 ** 20,
 }
 
 export type ReadLimits = Readonly<typeof READ_LIMITS>
