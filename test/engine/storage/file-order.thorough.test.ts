@@ -179,3 +179,18 @@ test('scans that begin together make their parts smaller instead of failing', as
   })
   expect(await Promise.all(counts)).toEqual(Array(8).fill(30_000))
 })
+
+test('a file that has a field in two types is read with both', async () => {
+  const db = await open({})
+  await db.write('m,host=a v=1.5 1\nm,host=b w=9007199254740993i 2\nm,host=a v=2.5 3\nm,host=b w=4i 4')
+  await db.engine.flush()
+  // Only clusters of early releases wrote such files.
+  const [{ file }] = db.engine.observe.inspection.files()
+  const columns = file.columns.map((column) => (column.name === 'w' ? { ...column, name: 'v' } : column))
+  Object.defineProperty(file, 'columns', { value: columns })
+  expect(String(await db.ask('EXPLAIN ANALYZE SELECT v FROM m'))).toContain('a file has a field in two types')
+  expect(await db.ask('SELECT v::integer FROM m')).toEqual(
+    ['1 v=1', '2 v=9007199254740993', '3 v=2', '4 v=4'].map((row) => `m | time=${row}`),
+  )
+  expect(await db.ask('SELECT sum(v), count(v) FROM m WHERE v < 5')).toEqual(['m | time=0 sum=8 count=3'])
+})
