@@ -58,3 +58,18 @@ test('a higher level makes a smaller file of many rows', async () => {
   await flushRows(0, 30_000)
   expect(db.engine.observe.stats().parquetBytes).toBeLessThan(atLowLevel)
 })
+
+test.each([
+  ['four decimals', (volts: number) => volts.toFixed(4), 'RLE_DICTIONARY'],
+  ['two decimals', (volts: number) => volts.toFixed(2), 'PLAIN'],
+  ['32 bits', Math.fround, 'BYTE_STREAM_SPLIT'],
+])('the 6000 steps of a converter with %s get the smallest encoding', async (_, print, encoding) => {
+  db = await openTestEngine()
+  const line = (i: number) => `m v=${print((((i * 7919) % 6000) * 420) / 16_384)} ${i}`
+  await db.write(Array.from({ length: 12_288 }, (_, i) => line(i)).join('\n'))
+  await db.engine.flush()
+  const [{ file }] = db.engine.observe.inspection.files()
+  const bytes = new Uint8Array(await readFile(path.join(db.dataDir, 'data', file.path)))
+  const { encodings } = parquetMetadata(bytes.buffer).row_groups[0].columns.at(-1)!.meta_data!
+  expect(encodings.findLast((each) => each !== 'RLE')).toBe(encoding)
+})

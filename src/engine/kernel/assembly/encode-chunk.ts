@@ -49,7 +49,15 @@ export function beginChunk(kind: u32, values: usize, count: u32, work: usize, ta
   chunkWork = work
   chunkIndexes = work + ((count as usize) << 3)
   const table = (chunkIndexes + ((count as usize) << 1) + 7) & ~7
-  chunkEntryCount = listEntries(kind === STRING, values, count, entryCountMaxOf(kind, count), table, work, chunkIndexes)
+  chunkEntryCount = listEntries(
+    kind === STRING,
+    values,
+    count,
+    entryCountMaxOf(kind, values, count),
+    table,
+    work,
+    chunkIndexes,
+  )
   chunkEncoding = chunkEntryCount > 0 ? RLE_DICTIONARY : encodingOf(kind, values, count)
   store<u32>(result, chunkEncoding, 16)
   store<u32>(result, chunkEntryCount, 20)
@@ -76,11 +84,13 @@ function encodingOf(kind: u32, values: usize, count: u32): u32 {
   return kind === BOOLEAN ? PLAIN : DELTA_BINARY_PACKED
 }
 
-function entryCountMaxOf(kind: u32, count: u32): u32 {
+/** Without a dictionary, a float with many digits takes about six bytes, and others about three. So it pays for more distinct values there. */
+function entryCountMaxOf(kind: u32, values: usize, count: u32): u32 {
   if (kind === BOOLEAN || kind === TIME) return 0
   if (kind === SERIES) return min(ENTRIES_MAX, count)
-  if (kind === STRING || kind === FLOAT) return min(ENTRIES_MAX, count / (kind === STRING ? 2 : 4))
-  return min(INTEGER_ENTRIES_MAX, count >>> 6)
+  if (kind === STRING) return min(ENTRIES_MAX, count / 2)
+  if (kind !== FLOAT) return min(INTEGER_ENTRIES_MAX, count >>> 6)
+  return min(ENTRIES_MAX, areDecimals(values, count) || areSingles(values, count) ? count / 4 : (5 * count) / 8)
 }
 
 /** Parquet wants -0 as the smallest zero, and 0 as the largest. */
@@ -204,6 +214,15 @@ function areDecimals(values: usize, count: u32): bool {
     if (value !== nearest(value)) balance += nearest(value * 1000) / 1000 === value ? 1 : -1
   }
   return balance > 0 || count < 64
+}
+
+/** Whether some values all fit into 32 bits, as those of many controllers do. Three of their bytes are zero then. */
+function areSingles(values: usize, count: u32): bool {
+  for (let i: usize = 0; i < count; i += 1 + (count >>> 5)) {
+    const value = load<f64>(values + (i << 3))
+    if ((value as f32 as f64) !== value) return false
+  }
+  return true
 }
 
 /** All first bytes of the values, then all second bytes, and so on. */
