@@ -166,7 +166,8 @@ export class TableReader implements Scanner {
     const aggregate = (part: AggregateRequest, ofPart: OpenRead, known: KnownFacts) =>
       readNarrowed(part, ofPart, (narrowed, ofNarrowed) => this.#aggregate(narrowed, ofNarrowed, known))
     return this.#parts.resultCache.read(request, read, async (part) => {
-      if (part === request) return await aggregate(request, read, { density })
+      if (part.range === request.range && part.groups === request.groups)
+        return await aggregate(part, read, { density })
       const set = selectSources(read.set.sources, part.range)
       if (set.sources.length === 0) return []
       const groups = await surveyGroups(part.groups, read.context.pause)

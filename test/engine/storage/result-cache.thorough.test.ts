@@ -31,6 +31,9 @@ const PANELS = [
   'SELECT mean(v), count(n) FROM m WHERE v > 99 AND $T GROUP BY time(10m), site',
   'SELECT percentile(v, 10), median(n) FROM m WHERE (v < 60 OR n > 500000000000) AND $T GROUP BY time(10m) fill(none)',
   'SELECT percentile(v, 10) FROM m WHERE $T GROUP BY time(15m), host fill(none)',
+  'SELECT count(v), sum(n), min(n), spread(v) FROM m WHERE $T GROUP BY site',
+  'SELECT mean(v::float) AS total, max(v) FROM m WHERE n > 1000000000 AND $T GROUP BY host',
+  'SELECT count(distinct(v)) FROM m WHERE $T GROUP BY time(30m)',
   'SELECT sum(r) FROM (SELECT derivative(max(n), 1s) AS r FROM m WHERE $T GROUP BY time(10m), *) WHERE $T GROUP BY time(10m)',
 ]
 
@@ -118,6 +121,11 @@ const STEPS: Record<string, Step> = {
     fleet.nodes.length > 1 || fleet.say(`REPAIR m SET n = n + ${fleet.transcript.length} WHERE ${fleet.someRange()}`),
 }
 
+/** A total of floats is put together from chunks, which may change its last digits. */
+function withRoundedTotals(rows: readonly string[]): string[] {
+  return rows.map((row) => row.replace(/(?<=total=)[\d.]+/, (text) => Number(text).toPrecision(10)))
+}
+
 /** Returns how many answers have used the result cache. */
 async function runHistory(seed: number): Promise<number> {
   const members = seed % 3 === 0 ? await TestMembers.open(2, () => OPTIONS) : null
@@ -142,7 +150,7 @@ async function runHistory(seed: number): Promise<number> {
     // A panel that skips steps has several of them to find.
     const texts = PANELS.filter(() => fleet.random.chance(0.7)).map((panel) => panel.replaceAll('$T', bounds))
     for (const text of texts) {
-      const [found, wanted] = [await ask(text), await withoutResultCache(() => ask(text))]
+      const [found, wanted] = [await ask(text), await withoutResultCache(() => ask(text))].map(withRoundedTotals)
       if (found.join() !== wanted.join()) expect(found, [...fleet.transcript, text].join('\n')).toEqual(wanted)
     }
   }
@@ -170,4 +178,40 @@ test('the third visit of a panel uses the result cache, and a late point shows a
   ])
   await db.write(`m v=5 ${at(44) + 1n}`)
   expect((await db.ask(text)).map((row) => row.split('sum=')[1]).join()).toBe('5,10,10,10,15,10,10,10,10,10')
+})
+
+async function openWithMinutes(): Promise<{ db: TestEngine; waysOf(text: string): Promise<string[]> }> {
+  const db = await openTestEngine(OPTIONS)
+  onTestFinished(() => db.remove())
+  await db.write(
+    Array.from({ length: 1440 }, (_, minute) => `m v=${minute} ${START_NS + BigInt(minute) * MINUTE}`).join('\n'),
+  )
+  return { db, waysOf: async (text) => (await db.ask(`EXPLAIN ANALYZE ${text}`)).join().match(/(?<=way: )\w+/g)! }
+}
+
+test('a total without buckets uses the result cache from its third visit on, and follows a late point', async () => {
+  const { db, waysOf } = await openWithMinutes()
+  const text = 'SELECT sum(v), mean(v), spread(v), count(v) FROM m'
+  expect([await waysOf(text), await waysOf(text), await waysOf(text)].map(([way]) => way)).toEqual([
+    'kernel',
+    'kernel',
+    'cached',
+  ])
+  await db.write(`m v=-1440 ${START_NS + 720n * MINUTE}`)
+  expect(await db.ask(text)).toEqual(['m | time=0 sum=1033920 mean=718 spread=2879 count=1440'])
+})
+
+test('panels over 20 and 24 hours keep an entry each', async () => {
+  const { waysOf } = await openWithMinutes()
+  const endNs = START_NS + 1440n * MINUTE
+  const panelOf = (minutes: bigint) =>
+    `SELECT mean(v) FROM m WHERE time >= ${endNs - minutes * MINUTE} AND time < ${endNs} GROUP BY time(10m)`
+  const visit = async () => [await waysOf(panelOf(1200n)), await waysOf(panelOf(1440n))]
+  await visit()
+  await visit()
+  // Only the last bucket is read again.
+  expect(await visit()).toEqual([
+    ['cached', 'kernel'],
+    ['cached', 'kernel'],
+  ])
 })

@@ -1,16 +1,19 @@
 /** Computes `first` and `last` from the ends of the series: "the last value of every host", however many rows there are. */
 
+import { chunk, partition } from 'es-toolkit'
 import { isValid } from '../../domain/columns/column.js'
 import { emptyValues } from '../../domain/columns/empty-column.js'
+import { finishWith } from '../../domain/work/steps.js'
 import { PackedTexts } from '../../parquet/decode-texts.js'
 import { betterOf, type Candidate } from '../../query/operators/choose-row.js'
-import type { AggregateCall, AggregateRequest, GroupAggregates, ScanField } from '../../query/scan.js'
+import type { AggregateCall, AggregateRequest, GroupAggregates, ScanField, ScanRequest } from '../../query/scan.js'
 import type { SourceSet } from '../source-set.js'
 import { timeReader } from './block-times.js'
 import { countSeries } from './choose-pages.js'
 import { type BlockColumn, castRows, expandColumn } from './compact-column.js'
-import { EndReader } from './end-reader.js'
+import { BATCH_SERIES_MAX, EndReader } from './end-reader.js'
 import type { BlockContext } from './lookup-batch.js'
+import { takeNewestRows } from './newest-rows.js'
 import type { RowSlice } from './row-slice.js'
 import { type GroupMember, listMembers } from './series-reader.js'
 
@@ -59,9 +62,8 @@ async function search(
   const fields = searches.map(({ call }) => request.fields[call.field])
   const isDescending = name === 'last'
   const scan = { table, groups, range, fields, outputFieldCount: fields.length, isDescending, rowLimitPerGroup: 1 }
-  const reader = new EndReader(context, set, scan)
   const left = searches.map((): GroupMember[] => [])
-  for await (const batch of reader.read(lacking ?? listMembers(scan, [range]))) {
+  for await (const batch of readEnds(context, set, scan, lacking ?? [...listMembers(scan, [range])])) {
     for (const [i, { chosen }] of searches.entries()) {
       const isBetter = betterOf(name, fields[i])
       for (const member of batch) {
@@ -73,6 +75,16 @@ async function search(
   }
   for (const [i, members] of left.entries())
     if (members.length > 0) await search(context, set, request, [searches[i]], members)
+}
+
+async function* readEnds(context: BlockContext, set: SourceSet, scan: ScanRequest, members: readonly GroupMember[]) {
+  if (scan.isDescending) await finishWith(takeNewestRows(set, scan, members, context.seriesTable), context.pause)
+  const [taken, rest] = partition(members, ({ slices }) => slices.length > 0)
+  for (const batch of chunk(taken, BATCH_SERIES_MAX)) {
+    yield batch
+    await context.pause()
+  }
+  if (rest.length > 0) yield* new EndReader(context, set, scan).read(rest)
 }
 
 /** Returns the first or last value. */

@@ -31,7 +31,7 @@ interface Search {
   state: 'open' | 'done' | 'too-short'
 }
 
-const BATCH_SERIES_MAX = 256
+export const BATCH_SERIES_MAX = 256
 /** The series of a batch ask a source for about so many values. */
 const BATCH_VALUES_MAX = 16_384
 /** A search that has passed n files opens the next cold ones together: this many times n. */

@@ -13,6 +13,7 @@ import type { FixedWindow } from '../../query/operators/window.js'
 import type { AggregateCall, AggregateRequest, Peak, ScanRequest } from '../../query/scan.js'
 import { GATHERED_BYTES_MAX, GATHERED_FUNCTIONS } from '../blocks/gathered-values.js'
 import { CELL_BYTES, SPARSE_FUNCTIONS } from '../blocks/sparse/call-totals.js'
+import { inChunks } from '../result-cache/chunk-totals.js'
 import { wantsOnlyEnds } from '../search-spans.js'
 import type { BlockEstimate } from './estimate-blocks.js'
 import { readComparisons } from './read-comparisons.js'
@@ -177,10 +178,11 @@ export function planAggregate(request: AggregateRequest, facts: ReadFacts, limit
 }
 
 /** Returns the bytes of the request's results if they are worth an entry of the result cache, and fit into memory. Otherwise null. */
-export function planCaching(request: AggregateRequest, facts: ReadFacts, limits: ReadLimits): number | null {
+export function planCaching(asked: AggregateRequest, facts: ReadFacts, limits: ReadLimits): number | null {
   const { groups, sources, memory } = facts
-  const { window, calls, fields } = request
-  if (window === null || sources.hasMixedTypes || groups.filter === undefined) return null
+  const request = asked.window === null ? inChunks(asked, sources.storedRange) : asked
+  if (request === null || sources.hasMixedTypes || groups.filter === undefined) return null
+  const { calls, fields } = request
   if (groups.filter !== null && readComparisons(groups.filter, fields) === null) return null
   if (!calls.every((call) => ['float', 'integer'].includes(reducedType(call.function, fields[call.field].type))))
     return null

@@ -1,7 +1,8 @@
 /**
  * Keeps the finished buckets of aggregates that are asked again, such as the panels of an open dashboard. An entry remembers its sources.
  * The next read compares them with its own (compare-sources.ts), and reads only the buckets that may differ, and the partial ones at both
- * ends. So an entry is never stale. It has only whole results, because joined partial sums would have other last digits.
+ * ends. So an entry is never stale. It has only whole buckets, because joined partial sums would have other last digits. Only a total without
+ * buckets is joined from parts (chunk-totals.ts).
  *
  * A key is only a hint: an entry also has the series of each group, and serves no others (group-ids.ts). Entries live in the column cache.
  */
@@ -17,6 +18,7 @@ import type { CacheEntry } from '../blocks/newest-entries.js'
 import { identityOf } from '../identity-of.js'
 import type { OpenRead, Results } from '../open-read.js'
 import { clipToSources } from '../source-set.js'
+import { chunkJoiner, inChunks } from './chunk-totals.js'
 import { compareSources, type SeenSource, seeSource } from './compare-sources.js'
 import { type GroupIds, listGroupIds, matchGroups } from './group-ids.js'
 import { type BucketPart, type ByGroup, bucketJoiner } from './join-buckets.js'
@@ -44,6 +46,8 @@ export type ReadAggregates = (part: AggregateRequest) => Promise<Results<GroupAg
 const OWNER = { id: 0, maxNs: 0n }
 /** Each read costs a lookup of each series. So changed buckets are read in at most so many ranges. */
 const CHANGED_RANGES_MAX = 3
+/** Panels whose ranges differ by 9 % or more have entries of their own. A range that grows, such as today, needs a new one that often. */
+const LENGTHS_PER_DOUBLING = 8
 /** The objects around the arrays of a group, or of a source. */
 const OBJECT_BYTES = 400
 
@@ -55,20 +59,23 @@ export class ResultCache {
     this.#cache = cache
   }
 
-  /** The request has a window, at most one filter that `readComparisons` takes, and calls whose results are floats or integers. */
-  async *read(request: AggregateRequest, open: OpenRead, read: ReadAggregates): AsyncGenerator<GroupAggregates> {
+  /** The request is one that `planCaching` accepts. */
+  async *read(asked: AggregateRequest, open: OpenRead, read: ReadAggregates): AsyncGenerator<GroupAggregates> {
     const { set, groups, context } = open
-    const window = request.window!
-    const stored = clipToSources(set.sources, request.range)
+    const stored = clipToSources(set.sources, asked.range)
     if (stored === null) return
+    const request = asked.window === null ? inChunks(asked, stored) : asked
+    if (request === null) return yield* await read(asked)
+    const window = request.window!
+    const finish = request === asked ? (each: GroupAggregates) => each : chunkJoiner(asked)
     const range = wholeBuckets(window, stored)
     const ids = listGroupIds(request.groups, groups.seriesCount, context.seriesTable)
-    const key = keyOf(request, range, ids)
+    const key = keyOf(request, ids)
     const entry = this.#cache.get(key) as Entry | undefined
     const shared = entry && intersection(entry.range, range)
     if (shared === undefined || 2n * lengthOf(shared) <= lengthOf(range) || lengthOf(range) <= 0n) {
       this.#put(key, range, null)
-      return yield* await read(request)
+      return yield* await read(asked)
     }
     const sources = set.sources.map(seeSource)
     const known = entry!.content
@@ -78,7 +85,7 @@ export class ResultCache {
     const matches = kept.length === 0 ? null : matchGroups(known!.ids, ids)
     const results: (GroupAggregates | undefined)[] = new Array(request.groups.length)
     if (matches === null || !matches.some((match) => match >= 0)) {
-      for await (const each of await read(request)) yield (results[each.group] = each)
+      for await (const each of await read(request)) yield finish((results[each.group] = each))
       return this.#put(key, range, contentOf(ids, sources, results))
     }
     open.onPlan?.({ table: request.table, kind: 'cached', reason: 'the sources of finished buckets have not changed' })
@@ -89,7 +96,7 @@ export class ResultCache {
     for (let group = 0; group < results.length; group++) {
       const joined = join(group)
       if (!isSame) results[group] = joined
-      if (joined !== undefined) yield joined
+      if (joined !== undefined) yield finish(joined)
     }
     this.#put(key, range, isSame ? { ...known!, sources } : contentOf(ids, sources, results))
   }
@@ -109,18 +116,19 @@ export class ResultCache {
 }
 
 /** Has everything that the results depend on, apart from sources, range and series. The rest tells similar panels apart. */
-function keyOf(request: AggregateRequest, range: TimeRange, { halves, minHash }: GroupIds): string {
+function keyOf(request: AggregateRequest, { halves, minHash }: GroupIds): string {
   const { table, fields, calls, groups, isDescending, isForecast } = request
   const window = request.window!
   const buckets = `${printLength(window)} ${window.offsetNs} ${window.zoneOffset && identityOf(window.zoneOffset)}`
-  const sizes = [groups.length, halves.length, Number(lengthOf(range))].map((size) => Math.round(Math.log2(size)))
+  const sizes = [groups.length, halves.length].map((size) => Math.round(Math.log2(size)))
+  const length = Math.round(LENGTHS_PER_DOUBLING * Math.log2(Number(lengthOf(request.range))))
   const { filter } = groups[0].parts[0]
   // JSON has no bigint, and one text for all numbers that are not finite.
   const exact = (_: string, value: unknown) =>
     typeof value === 'bigint' || typeof value === 'number' ? `${value}` : value
   const what =
     JSON.stringify([tableKey(table), fields, calls, isDescending, isForecast]) + JSON.stringify(filter, exact)
-  return `${OWNER.id}/${what} ${buckets} ${minHash} ${sizes}`
+  return `${OWNER.id}/${what} ${buckets} ${minHash} ${sizes} ${length}`
 }
 
 function lengthOf({ startNs, endNs }: TimeRange): bigint {

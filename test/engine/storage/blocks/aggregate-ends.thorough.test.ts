@@ -78,3 +78,25 @@ test('only the ends of series count towards max-select-point', async () => {
     await expect(ask(`SELECT ${text}`)).rejects.toThrow('max-select-point limit')
   }
 })
+
+test('the newest row in memory decides a last value only if no other source may have a later one', async () => {
+  const db = await openTestEngine({ hasHousekeeping: false })
+  onTestFinished(() => db.remove())
+  await db.write('m,host=late v=1,w=1 50\nm,host=same v=1,w=1 50\nm,host=gone v=1,w=1 10\nm,host=half v=1,w=1 10')
+  await db.engine.flush()
+  await db.write(
+    'm,host=late v=2,w=2 40\nm,host=same v=2,w=2 50\nm,host=half v=2 60\nm,host=cut v=2,w=2 60\nm,host=cut v=3,w=3 70',
+  )
+  await db.write('m,host=twice v=2,w=2 60\nm,host=twice v=3 60\nm,host=ahead v=2,w=2 60\nm,host=ahead v=3,w=3 200')
+  await db.ask("DELETE FROM m WHERE host = 'cut' AND time = 70")
+  const rows = await db.ask('SELECT last(v) AS v, last(w) AS w FROM m WHERE time < 100 GROUP BY host')
+  expect(rows.map((row) => row.replace(/m host=| \| time=0/g, ''))).toEqual([
+    'ahead v=2 w=2',
+    'cut v=2 w=2',
+    'gone v=1 w=1',
+    'half v=2 w=1',
+    'late v=1 w=1',
+    'same v=2 w=2',
+    'twice v=3 w=2',
+  ])
+})

@@ -175,7 +175,8 @@ test.each<[string, Changes, string]>([
 
 test.each<[string, Changes, boolean]>([
   ['long series', {}, true],
-  ['a total without buckets', { request: { window: null } }, false],
+  ['a total without buckets', { request: { window: null } }, true],
+  ['a median without buckets', { request: { window: null, calls: callsOf('median') } }, false],
   ['a condition on fields', { groups: { filter: FILTER } }, false],
   ['few rows in each series', { sources: { rowCount: 100_000 } }, false],
   ['memory that other queries hold', { memory: { freeBytes: 1000 } }, false],
