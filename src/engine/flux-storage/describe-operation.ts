@@ -4,7 +4,16 @@ import type { Operation, Predicate } from '../flux/storage-port.js'
 import { formatDuration } from '../influxql/duration.js'
 import { formatTime, printRegex } from '../influxql/print-expr.js'
 
-export function describeOperation(operation: Operation): string {
+export function describeOperation(operation: Operation): string[] {
+  const choice = 'choice' in operation ? operation.choice : undefined
+  if (choice === undefined) return [printOperation(operation)]
+  return [
+    `${choice.keepsChosen ? 'keep' : 'drop'}(columns: ${JSON.stringify(choice.columns)})`,
+    printOperation(operation),
+  ]
+}
+
+function printOperation(operation: Operation): string {
   switch (operation.kind) {
     case 'range':
       return `range(start: ${formatTime(operation.range.startNs)}, stop: ${formatTime(operation.range.endNs)})`

@@ -30,7 +30,7 @@ export async function* readAggregates(read: Read, aggregate: Aggregate, toleranc
   const kind = layoutOf(aggregate, read.selection)
   const parts = computeFields(read, aggregate, tolerance.allowsWiderWindows)
   const groups =
-    groupColumns === null
+    groupColumns === null || mergesNoParts(read, aggregate)
       ? parts
       : foldGroups(parts, { function: aggregate.function, hasWindows, selection: read.selection }, pace)
   const tables = new TableMaker(read.selection)
@@ -59,6 +59,13 @@ export async function* readAggregates(read: Read, aggregate: Aggregate, toleranc
   } finally {
     memory.release()
   }
+}
+
+/** After a `keep` or `drop` that merges only what one SELECT groups, the tables stream, and `needsSort` orders them. */
+function mergesNoParts({ selection: { choice, groupColumns }, fields }: Read, aggregate: Aggregate): boolean {
+  const isKept = (name: string) => groupColumns!.includes(name)
+  if (choice === null || (fields.length > 1 && !(isKept('_field') && isKept('_measurement')))) return false
+  return !isSelector(aggregate.function) || fields.every(({ tagKeys }) => tagKeys.map(labelOf).every(isKept))
 }
 
 /** Whether InfluxDB's storage computes it. It computes no mean of a group, and no windows of a group. */

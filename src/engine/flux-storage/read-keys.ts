@@ -1,6 +1,8 @@
-/** Reads only which series and fields have points, for `keys`, `distinct` and `cardinality`. Each table has one row without a value. */
+/** Reads only which series and fields have points, for steps such as `keys`, `distinct` and `cardinality`. Each table has one row without a value. */
 
+import type { Column } from '../domain/columns/column.js'
 import { missingColumn } from '../domain/columns/empty-column.js'
+import type { FieldType } from '../domain/field-type.js'
 import type { Chunk, Chunks } from '../flux/table.js'
 import { planRouted, runCalls } from '../query/run-select.js'
 import { seriesInTime } from '../query/show/series-in-time.js'
@@ -13,12 +15,15 @@ export async function* readKeys({ selection, fields, context }: Read, needsField
   const { catalog, pace } = context
   const { range, predicate } = selection
   const tables = new TableMaker(selection)
-  const row = { rowCount: 1, times: BigInt64Array.of(range.startNs), columns: [missingColumn('float', 1)] }
-  const chunkOf = (field: SelectedField, values: readonly string[]): Chunk =>
-    tables.open(labelsOf(field, field.tagKeys, values), {
-      kind: 'points',
-      values: [{ name: '_value', type: 'float' }],
-    })(row)
+  const times = BigInt64Array.of(range.startNs)
+  const columns = new Map<FieldType, Column[]>()
+  const chunkOf = (field: SelectedField, values: readonly string[]): Chunk => {
+    const type = needsFields ? field.type : 'float'
+    const row = { rowCount: 1, times, columns: columns.getOrInsertComputed(type, () => [missingColumn(type, 1)]) }
+    return tables.open(labelsOf(field, field.tagKeys, values), { kind: 'points', values: [{ name: '_value', type }] })(
+      row,
+    )
+  }
   const isByField = needsFields || mentions(predicate, '_field') || mentions(predicate, '_value')
   for (const run of runsOf(fields, ({ selectKey }) => selectKey)) {
     const [{ table, tagKeys, condition }] = run

@@ -4,14 +4,14 @@ import { compareBytewise } from '../domain/collections/compare-bytewise.js'
 import type { FieldType } from '../domain/field-type.js'
 import { ALL_TIME, intersection, type TimeRange } from '../domain/time-range.js'
 import type { Steps } from '../domain/work/steps.js'
-import type { Predicate, Rules } from '../flux/storage-port.js'
+import type { ColumnChoice, Predicate, Rules } from '../flux/storage-port.js'
 import type { Expr, SelectStatement } from '../influxql/ast.js'
 import { printExpr } from '../influxql/print-expr.js'
 import { withTime } from '../influxql/split-time.js'
 import type { Catalog } from '../query/catalog.js'
 import { canReadAs, preferred } from '../query/plan/column-kinds.js'
 import type { ScanField, TableName } from '../query/scan.js'
-import { conditionOf, mayMatch } from './conditions.js'
+import { conditionOf, labelOf, mayMatch } from './conditions.js'
 
 export interface Selection {
   readonly database: string
@@ -20,6 +20,8 @@ export interface Selection {
   readonly predicate: Predicate
   /** The columns of the group key besides the bounds, in the script's order. Null: each series and field has its own table. */
   readonly groupColumns: readonly string[] | null
+  /** The tables have no labels outside their key. `withKeptGroups` finds the `groupColumns`. */
+  readonly choice: ColumnChoice | null
   /** Those of `group`, or else of the last operation. */
   readonly rules: Rules
   /** Only so many last rows of each series are needed; 0 = all. */
@@ -66,6 +68,19 @@ export function* selectFields(selection: Selection, catalog: Catalog): Steps<Sel
     for (const field of own.sort((a, b) => compareBytewise(a.name, b.name))) fields.push(field)
   }
   return fields
+}
+
+/** `keep` and `drop` group by the columns that they leave. For `drop`, those depend on the tags of the fields. */
+export function withKeptGroups(selection: Selection, fields: readonly SelectedField[]): Selection {
+  const { choice } = selection
+  if (choice === null) return selection
+  const tags = [...new Set(fields.map(({ tagKeys }) => tagKeys))].flat().map(labelOf)
+  const names = new Set(['_start', '_stop', '_field', '_measurement', ...tags])
+  const chosen = new Set(choice.columns)
+  return {
+    ...selection,
+    groupColumns: [...(choice.keepsChosen ? names.intersection(chosen) : names.difference(chosen))],
+  }
 }
 
 /** Integers beside floats are read as floats, as in InfluxQL. Strings and booleans each need a column of their own. */

@@ -4,12 +4,12 @@
  *   range and filters  →  group  →  an aggregate or aggregateWindow
  *                      →  pivot, limit, keys or names
  *
- * `newest` may follow the filters, `group` or `pivot`.
+ * `newest` may follow the filters, `group` or `pivot`. In place of `group`, an aggregate can bring a `keep` or `drop` with it.
  */
 
 import { HyperbyteError } from '../domain/errors.js'
 import { finish } from '../domain/work/steps.js'
-import type { Operation, Source, Tolerance } from '../flux/storage-port.js'
+import type { ColumnChoice, Operation, Source, Tolerance } from '../flux/storage-port.js'
 import type { Chunk, Chunks } from '../flux/table.js'
 import { chunkBytes } from '../flux/tables/chunks.js'
 import { tableBytes } from '../flux/tables/schemas.js'
@@ -25,7 +25,7 @@ import { type Aggregate, isInStorage, planAggregates, readAggregates } from './r
 import { readKeys } from './read-keys.js'
 import { listedRange, readNames } from './read-names.js'
 import { type Read, readGroups, readPivot, readPoints } from './read-points.js'
-import { runsOf, type SelectedField, type Selection, selectFields } from './selection.js'
+import { runsOf, type SelectedField, type Selection, selectFields, withKeptGroups } from './selection.js'
 import { groupIdOf, labelsOf } from './table-layout.js'
 import { hasSameWindows } from './window-grid.js'
 
@@ -79,7 +79,8 @@ export class StoredSource implements Source {
 
   get needsSort(): boolean {
     const last = this.#last
-    if (last === undefined || !isAggregate(last) || (last.kind === 'window' && !isSelector(last.function))) return false
+    if (last === undefined || !isAggregate(last)) return false
+    if (last.kind === 'window' && !isSelector(last.function)) return last.choice !== undefined
     return !isInStorage(last, this.#selection()!)
   }
 
@@ -91,7 +92,9 @@ export class StoredSource implements Source {
   pushDown(operation: Operation): Source | null {
     if (!this.#accepts(operation)) return null
     const isOfFlux =
-      this.#storageCount < this.#operations.length || (operation.kind === 'filter' && operation.rules === 'flux')
+      this.#storageCount < this.#operations.length ||
+      (operation.kind === 'filter' && operation.rules === 'flux') ||
+      choiceOf(operation) !== null
     const operations = [...this.#operations, operation]
     return new StoredSource(this.#bucket, this.#context, operations, this.#storageCount + Number(!isOfFlux))
   }
@@ -102,7 +105,7 @@ export class StoredSource implements Source {
   }
 
   describe(): string[] {
-    return [`from(bucket: ${JSON.stringify(this.#bucket.name)})`, ...this.#operations.map(describeOperation)]
+    return [`from(bucket: ${JSON.stringify(this.#bucket.name)})`, ...this.#operations.flatMap(describeOperation)]
   }
 
   async prepare({ isOnlyRead }: { readonly isOnlyRead: boolean }): Promise<void> {
@@ -172,7 +175,7 @@ export class StoredSource implements Source {
           'the fields of this bucket have changed while the script began; try again',
         )
       await context.pace.run(moment.pin(fields, selection.range, when))
-      return { selection, fields, context, moment }
+      return { selection: withKeptGroups(selection, fields), fields, context, moment }
     } catch (error) {
       moment.close()
       throw error
@@ -182,7 +185,7 @@ export class StoredSource implements Source {
   #accepts(operation: Operation): boolean {
     const lastKind = this.#operations.at(-1)?.kind ?? 'filter'
     const isOpen = lastKind === 'range' || lastKind === 'filter'
-    if (!isOpen && !SUCCESSORS[lastKind]?.includes(operation.kind)) return false
+    if (!isOpen && (choiceOf(operation) !== null || !SUCCESSORS[lastKind]?.includes(operation.kind))) return false
     if (operation.kind === 'filter') return isPushable(operation.predicate)
     const selection = this.#selection()
     if (selection === null || operation.kind === 'range') return selection === null && operation.kind === 'range'
@@ -213,6 +216,7 @@ export class StoredSource implements Source {
         }),
       },
       groupColumns: operations.find((each) => each.kind === 'group')?.columns ?? null,
+      choice: choiceOf(last),
       rules: this.#storageCount > (groupIndex < 0 ? operations.indexOf(last) : groupIndex) ? 'storage' : 'flux',
       newestCount: operations.find((each) => each.kind === 'newest')?.count ?? 0,
     }
@@ -223,6 +227,10 @@ export class StoredSource implements Source {
 
 function isAggregate(operation: Operation): operation is Aggregate {
   return operation.kind === 'aggregate' || operation.kind === 'window'
+}
+
+function choiceOf(operation: Operation): ColumnChoice | null {
+  return (isAggregate(operation) && operation.choice) || null
 }
 
 function reachesRollup({ database, retentionPolicy, range }: Selection, catalog: Catalog): boolean {
@@ -237,11 +245,17 @@ function canPushDown(operation: Operation, selection: Selection, list: () => rea
       selectKey === first.selectKey && !name.startsWith('_') && !tagKeys.includes(name)
     return !mentions(predicate, '_value') && runsOf(list(), ({ table }) => table).every((run) => run.every(isColumn))
   }
-  if (!('function' in operation) || ['count', 'first', 'last'].includes(operation.function)) return true
+  if (!isAggregate(operation)) return true
+  const choice = choiceOf(operation)
+  const takesAnyType = ['count', 'first', 'last'].includes(operation.function)
+  if (takesAnyType && choice === null) return true
   const fields = list()
-  if (fields.some(({ type }) => type === 'string' || type === 'boolean')) return false
-  if (operation.function !== 'mean' || groupColumns === null) return true
-  return new Set(fields.map((field) => groupIdOf(labelsOf(field, [], []), selection))).size === fields.length
+  if (!takesAnyType && fields.some(({ type }) => type === 'string' || type === 'boolean')) return false
+  if (choice === null && (operation.function !== 'mean' || groupColumns === null)) return true
+  const grouped = withKeptGroups({ ...selection, choice }, fields)
+  const groups = Map.groupBy(fields, (field) => groupIdOf(labelsOf(field, [], []), grouped))
+  if (operation.function === 'mean') return groups.size === fields.length
+  return groups.values().every((group) => group.every(({ type }) => type === group[0].type))
 }
 
 function readLast(read: Read, last: LayoutOperation, tolerance: Tolerance): Chunks {

@@ -103,7 +103,7 @@ export class TableMaker {
     const id = `${kind}\0${names.join('\0')}\0\0${values.map(({ name, type }) => `${type} ${name}`).join('\0')}`
     const known = this.#schemas.get(id)
     if (known !== undefined) return known
-    const { groupColumns, rules } = this.#selection
+    const { groupColumns, rules, choice } = this.#selection
     if (rules === 'storage') names.sort(compareBytewise)
     const key = this.#keyOf(names)
     const isKey = (name: string) => key.some((each) => each.name === name)
@@ -111,11 +111,14 @@ export class TableMaker {
     const labels = names.map((name) => columnOf(name, groupColumns === null || isKey(name)))
     const own = values.map(({ name, type }) => ({ name, type, isKey: false }))
     const time = columnOf('_time', false)
+    // Windows add the bounds that are not in the key, after the other columns.
+    const added = hasWindows ? bounds.filter(({ name }) => !isKey(name)) : []
+    const isKept = ({ name }: TableColumn) => choice === null || isKey(name)
     const schema = {
-      points: [...bounds, time, ...own, ...labels],
+      points: [...bounds.filter(isKept), time, ...own, ...labels.filter(isKept), ...(choice === null ? [] : added)],
       totals: [...bounds, ...own, ...key.slice(BOUNDS.length)],
       summary: [...key, ...own],
-      windows: [time, ...key, ...bounds.filter(({ name }) => !isKey(name)), ...own],
+      windows: [time, ...key, ...added, ...own],
       pivot: [...bounds, time, ...labels, ...own],
     }[kind]
     this.#schemas.set(id, schema)

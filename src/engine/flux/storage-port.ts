@@ -75,7 +75,7 @@ export type Operation =
   | { readonly kind: 'filter'; readonly predicate: Predicate; readonly rules: Rules }
   /** With the mode `by`. */
   | { readonly kind: 'group'; readonly columns: readonly string[] }
-  | { readonly kind: 'aggregate'; readonly function: PushedFunction }
+  | { readonly kind: 'aggregate'; readonly function: PushedFunction; readonly choice?: ColumnChoice }
   | WindowAggregate
   /** With the row key `_time` and the column key `_field`. */
   | { readonly kind: 'pivot' }
@@ -85,8 +85,15 @@ export type Operation =
   | { readonly kind: 'newest'; readonly count: number }
   /** One table without a key, whose `_value` has the sorted values of a key column. For null it has the names of the key columns. */
   | { readonly kind: 'names'; readonly column: string | null }
-  /** Only the group keys are needed, so each table has one row. Without `needsFields`, one field of each series is enough. */
+  /** Only the group keys are needed, so each table has one row. Without `needsFields`, one field of each series is enough, with any type. */
   | { readonly kind: 'keys'; readonly needsFields: boolean }
+
+/** A `keep` or `drop` that comes before a function, and leaves `_time` and `_value`. It merges the series that agree in the other kept columns. */
+export interface ColumnChoice {
+  readonly columns: readonly string[]
+  /** True for `keep`. */
+  readonly keepsChosen: boolean
+}
 
 /** `aggregateWindow` whose period equals `every`. */
 export interface WindowAggregate {
@@ -102,6 +109,7 @@ export interface WindowAggregate {
   readonly zone: string | null
   readonly createsEmpty: boolean
   readonly timeSource: '_start' | '_stop'
+  readonly choice?: ColumnChoice
   /** Flux's windows that overlap the range, ascending and not cut to it. */
   windowsIn(range: TimeRange): Iterable<TimeRange>
 }

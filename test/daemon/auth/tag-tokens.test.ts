@@ -202,6 +202,19 @@ test('Flux lists a measurement only for the buckets in which the token has point
   expect(await listIn('db/theirs')).not.toMatch(/power|error/)
 })
 
+test.each([
+  'keep(columns: ["unit"]) |> rename(columns: {unit: "_value"}) |> last()',
+  'keep(columns: ["_time", "unit"]) |> rename(columns: {unit: "_value"}) |> last()',
+  'keyValues(keyColumns: ["unit"])',
+  'keep(columns: ["_time", "_value"]) |> aggregateWindow(every: 1s, fn: sum)',
+  'drop(columns: ["site", "unit"]) |> aggregateWindow(every: 1s, fn: max)',
+])('Flux reads only the series of the token for %s', async (steps) => {
+  const script = `from(bucket: "db") |> range(start: 0, stop: 1) |> filter(fn: (r) => r._measurement =~ /power|other/)
+    |> ${steps} |> keep(columns: ["_value"])`
+  const { text } = await send(siteA, 'POST', '/api/v2/query', script, { 'content-type': 'application/vnd.flux' })
+  expect(text.trim().split('\r\n')).toEqual([',result,table,_value', ',_result,0,1'])
+})
+
 test('a request ends when its value passes to a token with another tag', async () => {
   const value = await create('moving', { scopes: ['read:db'] })
   const headers = { authorization: `Token ${value}`, 'content-type': 'application/x-www-form-urlencoded' }

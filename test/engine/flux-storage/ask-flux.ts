@@ -1,5 +1,7 @@
 /** Runs Flux on an engine, and returns its tables as text. */
 
+import { rowAt } from '../../../src/engine/flux/tables/chunks.js'
+import { keyOf } from '../../../src/engine/flux/tables/schemas.js'
 import { type Engine, isValid } from '../../../src/engine/index.js'
 import type { FluxRequest } from '../../../src/engine/requests/flux-request.js'
 import { queryRequestOf } from '../open-test-engine.js'
@@ -34,4 +36,27 @@ export async function askFlux(engine: Engine, text: string, more: Partial<FluxRe
     .flatMap((tables) => [...tables.values()])
     .map(({ key, rows }) => `${key} | ${rows.join('; ')}`)
     .sort()
+}
+
+/** Each table in its place, with the order, types and group key of its columns, and all cells. An error is returned as its text, without its place in the script. */
+export async function askFluxExactly(engine: Engine, text: string): Promise<object[] | string> {
+  const tables = new Map<object, { columns: string; key: string; rows: unknown[][] }>()
+  try {
+    for await (const event of engine.flux.run(fluxRequestOf(text))) {
+      if (event.kind !== 'chunk') continue
+      const { table, rowCount } = event.chunk
+      const { rows } = tables.getOrInsertComputed(table, () => ({
+        columns: table.schema.map(({ name, type, isKey }) => `${name}:${type}${isKey ? '*' : ''}`).join(),
+        key: keyOf(table)
+          .map(({ name, value }) => `${name}=${value}`)
+          .join(),
+        rows: [],
+      }))
+      const round = (cell: unknown) => (typeof cell === 'number' ? Number(cell.toPrecision(10)) : cell)
+      for (let row = 0; row < rowCount; row++) rows.push(rowAt(event.chunk, row).map(round))
+    }
+  } catch (error) {
+    return (error as Error).message.replace(/^error \S+ \w+: /, '')
+  }
+  return [...tables.values()]
 }

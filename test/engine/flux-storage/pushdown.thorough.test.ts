@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { repetitions } from '../../support/repetitions.js'
 import { SEED } from '../../support/seed.js'
 import { IN_FILE_ORDER, openTestEngine } from '../open-test-engine.js'
-import { askFlux, fluxRequestOf } from './ask-flux.js'
+import { askFlux, askFluxExactly, fluxRequestOf } from './ask-flux.js'
 
 /** Five days around the end of summer time, and of a month. No two points have the same time. */
 const START_S = Date.parse('2023-10-28T00:00:00Z') / 1000
@@ -137,6 +137,88 @@ test.each([
   )
   await fc.assert(property, { seed: SEED, numRuns })
   expect(answeredCount).toBeGreaterThan(numRuns / 2)
+})
+
+const list = (names: readonly string[]) => `columns: ${JSON.stringify(names)}`
+const labels = fc.subarray(['host', 'dc', '_field', '_measurement', '_start', '_stop', 'nothing'])
+const aggregateWindow = window.map(
+  ([name, every, ...more]) => `aggregateWindow(fn: ${name}, every: ${every}${more.join('')})`,
+)
+const tag = pick('host', 'host', 'dc', '_field')
+/** The steps that directly follow the filters. */
+const DASHBOARD_SHAPES = {
+  'keep or drop before a function': fc
+    .tuple(
+      fc.oneof(
+        labels.map((names) => `keep(${list([...names, '_value', '_time'])})`),
+        labels.map((names) => `drop(${list(names)})`),
+      ),
+      fc.oneof(
+        { weight: 4, arbitrary: aggregateWindow },
+        fn.map((name) => `${name}()`),
+        fn.map((name) => `window(every: 1d) |> ${name}()`),
+      ),
+    )
+    .map((steps) => steps.join(' |> ')),
+  variables: fc
+    .tuple(
+      tag,
+      labels,
+      pick([], [], [], ['_time'], ['_value']),
+      pick('keep', 'keep', 'keep', 'drop', 'group', 'none'),
+      pick('_value', '_value', 'name', ''),
+      pick('', '', 'group()', 'group(columns: ["dc"])', 'group(columns: ["_time"])'),
+      pick('last', 'last', 'first', 'min', 'max', 'unique', 'distinct', 'keyValues', 'limit'),
+    )
+    .map(([name, others, points, choice, newName, group, end]) => {
+      const dropped = [...others, '_time', '_value'].filter((each) => each !== name && !points.includes(each))
+      const first = { keep: [name, ...others, ...points], drop: dropped, group: others }[choice]
+      const isRenamed = newName === 'name' || (newName !== '' && /keep|drop/.test(choice))
+      const column = isRenamed ? newName : name
+      return [
+        first && `${choice}(${list(first)})`,
+        isRenamed && `rename(columns: {${name}: "${newName}"})`,
+        // A `group` that storage performs has other rules than the step.
+        first && choice !== 'group' && group,
+        { keyValues: `keyValues(keyColumns: ${JSON.stringify([column, 'dc', ...points])})`, limit: 'limit(n: 1)' }[
+          end
+        ] ?? `${end}(column: "${column}")`,
+      ]
+        .filter(Boolean)
+        .join(' |> ')
+    }),
+  'derivative before aggregateWindow': fc
+    .tuple(
+      pick('derivative(unit: 1s', 'derivative(unit: 1h', 'difference(keepFirst: true', 'difference(keepFirst: false'),
+      pick(')', ', nonNegative: true)', ', nonNegative: true, initialZero: true)'),
+      fc.oneof({ weight: 5, arbitrary: aggregateWindow }, pick('aggregateWindow(every: 7h, fn: spread)')),
+    )
+    .map(([change, more, windows]) => `${change}${more} |> ${windows}`),
+}
+/** Changes nothing, not even the order of the tables, and keeps two steps apart. */
+const HIDING = ' |> fill(column: "absent", usePrevious: true) |> '
+
+test.each(Object.entries(DASHBOARD_SHAPES))('%s: the same tables, columns and errors', async (_, shape) => {
+  const db = await openTestEngine()
+  onTestFinished(() => db.remove())
+  await db.write(LINES)
+  await db.engine.flush()
+  await db.write(`a,host=y,Zone=1 f=1.5,i=2i ${START_S + 200_500}000000000`)
+  const numRuns = 200 * repetitions({ short: 1, long: 10 })
+  let answeredCount = 0
+  const anyFields = fc.oneof({ weight: 5, arbitrary: fields }, fc.constant(['true']))
+  const property = fc.property(range, anyFields, series, shape, async ([from, to], tests, ofSeries, steps) => {
+    const head = [
+      `import "timezone"\nfrom(bucket: "db") |> range(start: ${START_S + from}, stop: ${START_S + to})`,
+      ...[...tests, ofSeries].map((condition) => `filter(fn: (r) => ${condition})`),
+    ].join(' |> ')
+    const hidden = `${steps.startsWith('group') ? ' |> ' : HIDING}${steps.replaceAll(' |> ', HIDING)}`
+    const pushed = await askFluxExactly(db.engine, `${head} |> ${steps}`)
+    expect(pushed, `${head} |> ${steps}`).toEqual(await askFluxExactly(db.engine, head + hidden))
+    if (Array.isArray(pushed) && pushed.length > 0) answeredCount++
+  })
+  await fc.assert(property, { seed: SEED, numRuns })
+  expect(answeredCount).toBeGreaterThan(numRuns / 3)
 })
 
 test('only storage puts the group that lacks a tag last, as in InfluxDB 2.9.1', async () => {

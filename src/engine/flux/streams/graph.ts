@@ -3,7 +3,7 @@
 import { rangeAround, type TimeRange } from '../../domain/time-range.js'
 import { requireWithin } from '../limits.js'
 import { fail } from '../script-error.js'
-import type { Operation, Source } from '../storage-port.js'
+import type { ColumnChoice, Operation, Source } from '../storage-port.js'
 import type { Site, Stream, Transformation } from './stream.js'
 
 const DEFAULT_NAME = '_result'
@@ -22,10 +22,13 @@ export class Graph {
     return this.#count({ site, inputs: [], source, transformation: null, bounds, mixesBounds: false, depth: 0 })
   }
 
-  /** Returns null if the stream is no source, or declines. */
-  pushDown(input: Stream, operation: Operation, bounds = input.bounds): Stream | null {
-    const source = input.source?.pushDown(operation) ?? null
-    return source && this.#count({ ...input, origin: input, operation, source, bounds, depth: input.depth + 1 })
+  /** Returns null if the stream is no source, or declines. A function is also offered together with a `keep` or `drop` before it. */
+  pushDown(input: Stream, offered: Operation, bounds = input.bounds): Stream | null {
+    const choice = 'function' in offered ? choiceOfLabels(input) : undefined
+    const origin = choice === undefined ? input : input.inputs[0]
+    const operation = choice === undefined ? offered : { ...offered, choice }
+    const source = origin.source?.pushDown(operation) ?? null
+    return source && this.#count({ ...origin, origin, operation, source, bounds, depth: input.depth + 1 })
   }
 
   addTransformation(inputs: readonly Stream[], transformation: Transformation, site: Site): Stream {
@@ -100,6 +103,11 @@ export class Graph {
     if (this.readDepth === 0) requireWithin('steps', (this.#streamCount += Math.max(1, stream.inputs.length)))
     return stream
   }
+}
+
+function choiceOfLabels({ transformation }: Stream): ColumnChoice | undefined {
+  const form = transformation?.form
+  return form?.kind === 'columns' && form.newName('_time') && form.newName('_value') ? form.choice : undefined
 }
 
 /** Returns each stream that the roots depend on, and how often it is read. */

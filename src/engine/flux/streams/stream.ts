@@ -3,7 +3,7 @@
 import type { ColumnType } from '../../domain/columns/column.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import type { Span } from '../script-error.js'
-import type { Operation, PushedFunction, Source } from '../storage-port.js'
+import type { ColumnChoice, Operation, PushedFunction, Source } from '../storage-port.js'
 import type { Cell, Chunk, TableColumn } from '../table.js'
 import type { Windows } from '../time/windows.js'
 import type { Memory, Wait } from '../work.js'
@@ -36,6 +36,8 @@ export interface Transformation {
   readonly makesWindowsInOrder?: boolean
   /** It works on each table alone, and keeps its key. */
   readonly keepsKeys?: boolean
+  /** It merges no tables, and the rows that it keeps have their `_time` and their order. */
+  readonly keepsTimeOrder?: boolean
   /** It only gives rows new labels or values. See `Tolerance`. */
   readonly keepsRows?: boolean
   /** With `keepsRows`: the columns from which it computes new values. */
@@ -70,13 +72,17 @@ export type Form =
       readonly columns: readonly string[] | null
       readonly isKey: (column: TableColumn) => boolean
     }
-  | { readonly kind: 'keep'; readonly columns: readonly string[] }
+  /** `keep` and `drop` have a `choice`, and `rename` has none. */
+  | { readonly kind: 'columns'; readonly newName: NewName; readonly choice?: ColumnChoice }
   | { readonly kind: 'keys'; readonly column: string }
   | { readonly kind: 'window'; readonly windows: Windows; readonly bounds: TimeRange; readonly createEmpty: boolean }
   /** A table for each row of windows that storage has computed. */
   | { readonly kind: 'split'; readonly windows: Windows; readonly bounds: TimeRange }
   /** `duplicate` of a bound as `_time`. */
   | { readonly kind: 'stamp'; readonly column: '_start' | '_stop' }
+
+/** The new name of a column, or null to remove it. */
+export type NewName = (name: string) => string | null
 
 export interface RowOrder {
   readonly columns: readonly string[]

@@ -46,6 +46,10 @@ export class Windows {
     this.#fixedZeroNs = isFixed ? fromLocal(this.#zeroNs, location) : null
   }
 
+  get isFixed(): boolean {
+    return this.#fixedZeroNs !== null
+  }
+
   at(index: bigint): TimeRange {
     return { startNs: this.#edge(index, false), endNs: this.#edge(index, true) }
   }

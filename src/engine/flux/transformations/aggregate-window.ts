@@ -3,7 +3,6 @@
  * add one plain aggregate, storage is offered the whole. If it declines, one transformation keeps a small state for each window, and holds no rows.
  */
 
-import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
 import { pieceRows } from '../../domain/work/steps.js'
 import { builtin, composed, evaluateText, streamValue } from '../declare/functions.js'
 import { bool, callback, column, duration, named, or, stream, tables, timeColumn } from '../declare/parameters.js'
@@ -13,7 +12,6 @@ import type { Fold } from '../streams/folding.js'
 import { merging, perTable } from '../streams/operators.js'
 import type { Reduction, Stream, Transformation } from '../streams/stream.js'
 import type { Cell } from '../table.js'
-import { compareCells } from '../tables/cells.js'
 import { chunkOf } from '../tables/chunks.js'
 import {
   boundColumns,
@@ -30,10 +28,11 @@ import {
 import type { Windows } from '../time/windows.js'
 import { isYieldDue } from '../work.js'
 import { bindReduction } from './aggregates.js'
+import { hasOrderedWindows, listWindows, OrderedSlots, type WindowList } from './ordered-slots.js'
 import { afterGroup, formOf } from './rewrites.js'
 import { planWindows, WINDOW_SHAPE, windowTransformation } from './window.js'
 import { isSumLike, type WindowPlan, windowPushdown } from './window-pushdown.js'
-import { cutWindow, isTiling } from './window-runs.js'
+import { isTiling } from './window-runs.js'
 import { WindowSlots } from './window-slots.js'
 
 const PARAMETERS = {
@@ -102,7 +101,7 @@ function canFuse(reduction: Reduction, windows: Windows, input: Stream): boolean
 }
 
 function fuseWindows(plan: WindowPlan, input: Stream): Transformation {
-  const reduce = reduceWindows(plan)
+  const reduce = reduceWindows(plan, hasOrderedWindows(plan, input))
   const start = merging(perTable(reduce), (table) => input.mixesBounds || isInKey(table, '_time'))
   const order = isSumLike(plan.reduction) ? 'own' : undefined
   const fused: Transformation = { start, order, pushdown: windowPushdown(plan), mixesBounds: false }
@@ -115,8 +114,9 @@ function fuseWindows(plan: WindowPlan, input: Stream): Transformation {
   return { ...fused, rewrite: afterGroup(fold, { mixesBounds: false }) }
 }
 
-function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: WindowPlan): Fold['start'] {
-  const tiedEnd = timeSource === '_start' && !isTiling(windows) ? windows.cover(bounds.startNs).end : null
+function reduceWindows(plan: WindowPlan, isOrdered: boolean): Fold['start'] {
+  const { bounds, createEmpty, reduction } = plan
+  let list: WindowList | undefined
   return (table, memory) => {
     const timeIndex = requireColumn(table, '_time', ['time'])
     // Flux fuses only the sums. For other functions it runs `window`, which makes the key anew from the columns.
@@ -131,18 +131,18 @@ function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: 
     // As in Flux, the stamp stays in the key, so each window gets a table of its own.
     const isKeyedByStamp = isInKey(table, '_time') && !isSumLike(reduction)
     const onSlot = () => memory.take(SLOT_BYTES + CELL_BYTES * places.length)
-    const windowSlots = new WindowSlots({ windows, bounds, reducer, addsRowsOutside: !isSumLike(reduction), onSlot })
-    const { slots } = windowSlots
+    const options = { reducer, addsRowsOutside: !isSumLike(reduction), onSlot, ...plan }
+    const slots = isOrdered ? new OrderedSlots((list ??= listWindows(plan)), options) : new WindowSlots(options)
     return {
-      add: (chunk) => windowSlots.add(chunk, timeIndex),
+      add: (chunk) => slots.add(chunk, timeIndex),
       *end() {
         const rows: Cell[][] = []
         let count = 0
-        const filled = yield* sortListInSteps([...slots.keys()], compareCells)
-        const indexes = mergeIndexes(filled, createEmpty ? windows.within(bounds) : [])
-        for (const index of tiedEnd === null ? indexes : filledFirst(indexes, filled, tiedEnd)) {
-          const cells = rowOf(slots.get(index) ?? slots.size)
-          const timeNs = cutWindow(windows.at(index), bounds)[timeSource === '_start' ? 'startNs' : 'endNs']
+        for (const window of slots.rows()) {
+          if (window === null || isYieldDue(count++)) yield null
+          if (window === null) continue
+          const { slot, timeNs } = window
+          const cells = rowOf(slot)
           if (cells !== null || createEmpty) {
             const row = places.map((place) => (place < 0 ? timeNs : (cells?.[place] ?? null)))
             if (!isKeyedByStamp) rows.push(row)
@@ -152,31 +152,9 @@ function reduceWindows({ windows, bounds, createEmpty, reduction, timeSource }: 
             }
           }
           if (rows.length >= pieceRows(places.length)) yield chunkOf(output, rows.splice(0))
-          if (isYieldDue(count++)) yield null
         }
         if (rows.length > 0 || isSumLike(reduction)) yield chunkOf(output, rows)
       },
     }
   }
-}
-
-/** The windows before `tiedEnd` are all stamped with the start of the range. Of those, Flux lists the ones with rows first. */
-function* filledFirst(indexes: Iterable<bigint>, filled: readonly bigint[], tiedEnd: bigint): Generator<bigint> {
-  const moved = filled.filter((index) => index < tiedEnd)
-  yield* moved
-  let next = 0
-  for (const index of indexes) {
-    if (index === moved[next]) next++
-    else yield index
-  }
-}
-
-/** The union of two ascending lists. */
-function* mergeIndexes(filled: readonly bigint[], all: Iterable<{ readonly index: bigint }>): Generator<bigint> {
-  let next = 0
-  for (const { index } of all) {
-    for (; next < filled.length && filled[next] <= index; next++) if (filled[next] < index) yield filled[next]
-    yield index
-  }
-  yield* filled.slice(next)
 }

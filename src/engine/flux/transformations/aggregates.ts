@@ -13,7 +13,7 @@ import { COLUMN_TYPES, NUMERIC_TYPES } from '../tables/cells.js'
 import { chunkOf } from '../tables/chunks.js'
 import { dataColumn, isInKey, keyOf, requireColumn, tableOf } from '../tables/schemas.js'
 import { countReducer, meanReducer, momentReducer, selectorReducer, spreadReducer, sumReducer } from './reducers.js'
-import { afterGroup, afterWindow } from './rewrites.js'
+import { afterGroup, afterWindow, fromOneRow } from './rewrites.js'
 
 const ORDERED_TYPES: readonly ColumnType[] = [...NUMERIC_TYPES, 'time']
 const STATISTIC = { pushed: null, types: NUMERIC_TYPES, resultType: 'float' } as const
@@ -107,9 +107,10 @@ function reducing(reduction: Reduction): Transformation {
   const neededColumns = selectsRows ? null : [column]
   const foldGroups = afterGroup({ start: reduce, columns: [column], neededColumns }, { times })
   const plain: Transformation = { start: perTable(reduce), reduction, times, keepsKeys: true }
+  const selectFromOne = selectsRows ? fromOneRow(plain, null, pushed === 'last') : null
   return {
     ...plain,
-    rewrite: (...place) => foldGroups(...place) ?? afterWindow(reduction, plain)(...place),
+    rewrite: (...place) => selectFromOne?.(...place) ?? foldGroups(...place) ?? afterWindow(reduction, plain)(...place),
     pushdown: pushed !== null && column === '_value' ? { kind: 'aggregate', function: pushed } : null,
   }
 }

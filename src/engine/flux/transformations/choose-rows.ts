@@ -4,13 +4,14 @@ import { composed, transformation } from '../declare/functions.js'
 import { column, columns, count, flag, int, or, positive, strings, tables } from '../declare/parameters.js'
 import { fail } from '../script-error.js'
 import { keepingOrder, perChunk, perTable, perWholeTable } from '../streams/operators.js'
+import type { Transformation } from '../streams/stream.js'
 import { passesTimesUnless } from '../streams/use.js'
 import type { Chunk } from '../table.js'
 import { CellIndex } from '../tables/cell-index.js'
 import { cellAt, chunkBytes, keepRows, sliceChunk } from '../tables/chunks.js'
 import { indexOf, requireColumn } from '../tables/schemas.js'
 import { sortedOrder, takePieces } from '../tables/whole-table.js'
-import { afterSort } from './rewrites.js'
+import { afterSort, fromOneRow } from './rewrites.js'
 
 const SLICE = { n: count, offset: or(count, '0') }
 
@@ -46,11 +47,11 @@ export const ROW_CHOICES = {
     })
     if (n === 0) return keepingOrder(start)
     const pushdown = { kind: 'limit', count: n + offset } as const
+    const plain: Transformation = { start, order: 'kept', times: 'passed' }
+    const takeFromOne = n + offset === 1 ? fromOneRow(plain, null) : null
     return {
-      start,
-      order: 'kept',
-      times: 'passed',
-      rewrite: afterSort(n + offset, start),
+      ...plain,
+      rewrite: (...place) => takeFromOne?.(...place) ?? afterSort(n + offset, start)(...place),
       ...(offset === 0 ? { pushdown } : { narrowing: pushdown }),
     }
   }),
@@ -93,13 +94,14 @@ export const ROW_CHOICES = {
       })
     },
   ),
-  unique: transformation('The first row with each value.', { column }, ({ column }) =>
-    perChunk((table, memory) => {
+  unique: transformation('The first row with each value.', { column }, ({ column }) => {
+    const start = perChunk((table, memory) => {
       const index = requireColumn(table, column)
       const seen = new CellIndex(memory)
       return (chunk) => keepRows(chunk, (row) => seen.addIfNew(cellAt(chunk, index, row)))
-    }),
-  ),
+    })
+    return { start, rewrite: fromOneRow({ start }, null) }
+  }),
   top: composed(
     'The `n` greatest rows.',
     { tables, n: count, columns },

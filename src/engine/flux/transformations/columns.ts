@@ -6,7 +6,7 @@ import { RowFunction, requireColumnType } from '../evaluate/row-function.js'
 import { type Callable, cellOfValue, type Properties, type ScriptState, scalar, type Value } from '../evaluate/value.js'
 import { fail } from '../script-error.js'
 import { keepingOrder, merging, perChunk, perTable } from '../streams/operators.js'
-import type { OperatorFactory, Transformation } from '../streams/stream.js'
+import type { NewName, OperatorFactory, Transformation } from '../streams/stream.js'
 import { passesTimesUnless } from '../streams/use.js'
 import type { Cell, Chunk, Table } from '../table.js'
 import { cellBytes, typeName } from '../tables/cells.js'
@@ -22,9 +22,6 @@ import {
   withKeyedColumns,
 } from '../tables/schemas.js'
 import { scanRows } from './scan-rows.js'
-
-/** The new name of a column, or null to remove it. */
-type NewName = (name: string) => string | null
 
 const fn = optional(callback('column'))
 const keepingRows = (start: OperatorFactory, times: Transformation['times']): Transformation => ({
@@ -43,9 +40,13 @@ const choosing = (text: string, keepsChosen: boolean) =>
     const chosen = new Set(columns)
     const decide = (name: string, isChosen: boolean) => (isChosen === keepsChosen ? name : null)
     if (fn !== undefined) return renameBy(fn, state, (result, name) => decide(name, bool.read(result, state)))
-    const start = merging(perChunk((table) => renamer(table, (name) => decide(name, chosen.has(name)))))
+    const newName: NewName = (name) => decide(name, chosen.has(name))
+    const start = merging(perChunk((table) => renamer(table, newName)))
     const times = chosen.has('_time') === keepsChosen ? 'passed' : 'dropped'
-    return { ...keepingRows(start, times), ...(keepsChosen && { form: { kind: 'keep', columns: [...chosen] } }) }
+    return {
+      ...keepingRows(start, times),
+      form: { kind: 'columns', newName, choice: { columns: [...chosen], keepsChosen } },
+    }
   })
 
 export const COLUMN_FUNCTIONS = {
@@ -55,13 +56,12 @@ export const COLUMN_FUNCTIONS = {
     requireOne(columns, fn)
     if (fn !== undefined) return renameBy(fn, state, (result) => string.read(result, state))
     const names = new Map([...columns!].map(([name, value]) => [name, string.read(value, state)]))
-    return moving(
-      perChunk((table) => {
-        for (const name of names.keys()) requireColumn(table, name)
-        return renamer(table, (name) => names.get(name) ?? name)
-      }),
-      passesTimesUnless([...names.keys()]),
-    )
+    const newName: NewName = (name) => names.get(name) ?? name
+    const start = perChunk((table) => {
+      for (const name of names.keys()) requireColumn(table, name)
+      return renamer(table, newName)
+    })
+    return { ...moving(start, passesTimesUnless([...names.keys()])), form: { kind: 'columns', newName } }
   }),
   duplicate: transformation(
     'Copies a column. The copy is in the group key only if both names were.',

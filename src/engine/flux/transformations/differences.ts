@@ -16,35 +16,37 @@ type Numeric = number | bigint
 const COUNTER = { columns, nonNegative: flag, initialZero: flag }
 
 export const DIFFERENCES = {
-  difference: transformation('The change from the value before.', { ...COUNTER, keepFirst: flag }, (args) =>
-    perTable((table) => {
+  difference: transformation('The change from the value before.', { ...COUNTER, keepFirst: flag }, (args) => ({
+    keepsTimeOrder: true,
+    start: perTable((table) => {
       const changed = numericColumns(table, args.columns).map(({ name, type }) =>
         dataColumn(name, type === 'float' ? type : 'integer'),
       )
       const compare = comparing(table, changed, args)
       return { add: (chunk) => [compare(chunk, null)] }
     }),
-  ),
+  })),
   derivative: transformation(
     'The rate of change. Of rows with the same time, the first counts.',
     { unit, ...COUNTER, timeColumn },
-    (args) =>
-      keepingOrder(
-        perTable((table) => {
-          const timeIndex = requireColumn(table, args.timeColumn, ['time'])
-          const changed = numericColumns(table, args.columns).map(({ name }) => dataColumn(name, 'float'))
-          const compare = comparing(table, changed, args)
-          let beforeNs: bigint | null = null
-          return {
-            add(chunk) {
-              const rows = withoutRepeatedTimes(chunk, timeIndex, beforeNs)
-              const times = columnAt(rows, timeIndex).values as BigInt64Array
-              if (rows.rowCount > 0) beforeNs = times[rows.rowCount - 1]
-              return [compare(rows, { times, unitNs: Number(args.unit) })]
-            },
-          }
-        }),
-      ),
+    (args) => ({
+      order: 'kept',
+      keepsTimeOrder: true,
+      start: perTable((table) => {
+        const timeIndex = requireColumn(table, args.timeColumn, ['time'])
+        const changed = numericColumns(table, args.columns).map(({ name }) => dataColumn(name, 'float'))
+        const compare = comparing(table, changed, args)
+        let beforeNs: bigint | null = null
+        return {
+          add(chunk) {
+            const rows = withoutRepeatedTimes(chunk, timeIndex, beforeNs)
+            const times = columnAt(rows, timeIndex).values as BigInt64Array
+            if (rows.rowCount > 0) beforeNs = times[rows.rowCount - 1]
+            return [compare(rows, { times, unitNs: Number(args.unit) })]
+          },
+        }
+      }),
+    }),
   ),
   cumulativeSum: transformation('The running sum.', { columns }, ({ columns }) =>
     keepingOrder(

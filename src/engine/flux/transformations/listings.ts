@@ -10,7 +10,7 @@ import { CellIndex } from '../tables/cell-index.js'
 import { cellAt, chunkOf } from '../tables/chunks.js'
 import { dataColumn, indexOf, keyOf, requireSameType, tableOf } from '../tables/schemas.js'
 import { summaryTable } from './aggregates.js'
-import { fromIndex } from './rewrites.js'
+import { fromIndex, fromOneRow } from './rewrites.js'
 
 const listing = (column: string, choose: (table: Table) => Schema) =>
   perTable((table) =>
@@ -36,24 +36,10 @@ export const LISTINGS = {
   keyValues: transformation(
     'The distinct values of several columns, as `_key` and `_value`.',
     { keyColumns: or(strings, '[]') },
-    ({ keyColumns }) =>
-      perChunk((table, memory) => {
-        const indexes = [...new Set(keyColumns)].map((name) => indexOf(table, name)).filter((index) => index >= 0)
-        const { type } = table.schema[indexes[0]] ?? fail('the table has none of the keyColumns')
-        for (const index of indexes) requireSameType('_value', type, table.schema[index].type)
-        const output = tableOf([...keyOf(table), dataColumn('_key', 'string'), dataColumn('_value', type)])
-        const seen = indexes.map(() => new CellIndex(memory))
-        return (chunk) => {
-          const rows: Cell[][] = []
-          for (let row = 0; row < chunk.rowCount; row++) {
-            for (const [i, index] of indexes.entries()) {
-              const cell = cellAt(chunk, index, row)
-              if (seen[i].addIfNew(cell)) rows.push([table.schema[index].name, cell])
-            }
-          }
-          return chunkOf(output, rows)
-        }
-      }),
+    ({ keyColumns }) => {
+      const start = listKeyValues(keyColumns)
+      return { start, rewrite: fromOneRow({ start }, keyColumns) }
+    },
   ),
 }
 
@@ -73,6 +59,26 @@ function listDistinct(column: string): OperatorFactory {
           ),
         ]
       },
+    }
+  })
+}
+
+function listKeyValues(keyColumns: readonly string[]): OperatorFactory {
+  return perChunk((table, memory) => {
+    const indexes = [...new Set(keyColumns)].map((name) => indexOf(table, name)).filter((index) => index >= 0)
+    const { type } = table.schema[indexes[0]] ?? fail('the table has none of the keyColumns')
+    for (const index of indexes) requireSameType('_value', type, table.schema[index].type)
+    const output = tableOf([...keyOf(table), dataColumn('_key', 'string'), dataColumn('_value', type)])
+    const seen = indexes.map(() => new CellIndex(memory))
+    return (chunk) => {
+      const rows: Cell[][] = []
+      for (let row = 0; row < chunk.rowCount; row++) {
+        for (const [i, index] of indexes.entries()) {
+          const cell = cellAt(chunk, index, row)
+          if (seen[i].addIfNew(cell)) rows.push([table.schema[index].name, cell])
+        }
+      }
+      return chunkOf(output, rows)
     }
   })
 }

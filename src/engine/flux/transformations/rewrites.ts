@@ -92,9 +92,7 @@ export function afterWindow(reduction: Reduction, reduce: Transformation): Rewri
 export function fromIndex(column: string, distinct: OperatorFactory): Rewrite {
   return (input, graph, site) => {
     const names = column === '_value' ? listKeys(input, graph) : listValues(input, column, graph)
-    if (names !== null || isOfPoints(column)) return names
-    const narrowed = withOnlyKeys(input, true, graph)
-    return narrowed && graph.addTransformation([narrowed], { start: distinct }, site)
+    return names ?? fromOneRow({ start: distinct }, [column])(input, graph, site)
   }
 }
 
@@ -112,22 +110,58 @@ function listValues(input: Stream, column: string, graph: StreamMaker): Stream |
   return isList ? graph.pushDown(keep.inputs[0], { kind: 'names', column }) : null
 }
 
-/** Builds a chain of `keep` and `group` again, over one row for each series. */
-function withOnlyKeys(stream: Stream, needsFields: boolean, graph: StreamMaker): Stream | null {
-  if (stream.source !== null) return graph.pushDown(stream, { kind: 'keys', needsFields })
-  const kept = formOf(stream, 'keep')?.columns
-  if (kept === undefined && (formOf(stream, 'group')?.columns?.some(isOfPoints) ?? true)) return null
-  const input = withOnlyKeys(stream.inputs[0], kept?.includes('_field') ?? true, graph)
-  return input && graph.addTransformation([input], stream.transformation!, stream.site)
+/**
+ * For a transformation to which a repeated row makes no difference. The rows of a series differ only in `_time` and `_value`. So if it
+ * reads neither, one row of each series is enough. `columns` are those that it reads or returns; null stands for all.
+ * With `takesLastRow` it may read both, because the last row of a table is the newest one of some series.
+ */
+export function fromOneRow(plain: Transformation, columns: readonly string[] | null, takesLastRow = false): Rewrite {
+  return (input, graph, site) => {
+    const chain = chainOf(input)
+    if (chain === null) return null
+    const { source, steps, pointColumns } = chain
+    const readsPoints = pointColumns.some((name) => columns?.includes(name) ?? true)
+    if (readsPoints && !takesLastRow) return null
+    // Fields matter as long as `_field` separates tables, or the types of `_value` can collide.
+    const first = formOf(steps[0] ?? source, 'columns')
+    const needsFields = first === null || first.newName('_field') !== null || first.newName('_value') !== null
+    const keys = readsPoints ? null : graph.pushDown(source, { kind: 'keys', needsFields })
+    let stream = keys ?? graph.pushDown(source, { kind: 'newest', count: 1 })
+    if (stream === null) return null
+    for (const step of steps) stream = graph.addTransformation([stream], step.transformation!, step.site)
+    return graph.addTransformation([stream], plain, site)
+  }
 }
 
-function isOfPoints(column: string): boolean {
-  return column === '_time' || column === '_value'
+/** Stored points, and then only `keep`, `drop`, `rename`, and `group` by labels. */
+interface Chain {
+  readonly source: Stream
+  readonly steps: readonly Stream[]
+  /** The names under which `_time` and `_value` leave the last step. */
+  readonly pointColumns: readonly string[]
+}
+
+function chainOf(stream: Stream): Chain | null {
+  if (stream.source !== null) {
+    const hasPoints = ['range', 'filter', 'group'].includes(operationOf(stream)?.kind ?? '')
+    return hasPoints ? { source: stream, steps: [], pointColumns: ['_time', '_value'] } : null
+  }
+  const newName = formOf(stream, 'columns')?.newName
+  const groupColumns = formOf(stream, 'group')?.columns
+  const before = newName || groupColumns ? chainOf(stream.inputs[0]) : null
+  if (before === null || before.pointColumns.some((name) => groupColumns?.includes(name))) return null
+  const pointColumns = newName ? before.pointColumns.flatMap((name) => newName(name) ?? []) : before.pointColumns
+  return { source: before.source, steps: [...before.steps, stream], pointColumns }
+}
+
+/** The last operation of a source, also if a `yield` follows it. */
+function operationOf({ operation, origin }: Stream): Operation | undefined {
+  return operation ?? (origin && operationOf(origin))
 }
 
 function keepsOnly(stream: Stream, column: string): boolean {
-  const columns = formOf(stream, 'keep')?.columns
-  return columns?.length === 1 && columns[0] === column
+  const choice = formOf(stream, 'columns')?.choice
+  return choice?.keepsChosen === true && choice.columns.length === 1 && choice.columns[0] === column
 }
 
 export function formOf<Kind extends Form['kind']>({ transformation }: Stream, kind: Kind) {

@@ -24,6 +24,11 @@ export function cutWindow(range: TimeRange, bounds: TimeRange): TimeRange {
   return { startNs, endNs: later(startNs, endNs) }
 }
 
+/** The `_time` that `aggregateWindow` gives to the row of a window. */
+export function stampOf(window: TimeRange, plan: { bounds: TimeRange; timeSource: '_start' | '_stop' }): bigint {
+  return cutWindow(window, plan.bounds)[plan.timeSource === '_start' ? 'startNs' : 'endNs']
+}
+
 /** Returns the run that begins at the row `from`. Rows without a time are in no window. */
 export function windowRunAt(times: TimeColumn, from: number, rowCount: number, plan: BoundedWindows): WindowRun {
   const { windows, bounds } = plan

@@ -5,15 +5,29 @@
  */
 
 import { intersects, type TimeRange } from '../../domain/time-range.js'
+import { sortListInSteps } from '../../domain/work/sort-in-steps.js'
 import { PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import { requireWithin } from '../limits.js'
 import type { Reducer } from '../streams/stream.js'
 import type { Chunk } from '../table.js'
+import { compareCells } from '../tables/cells.js'
 import { columnAt, type TimeColumn } from '../tables/chunks.js'
-import type { BoundedWindows } from '../time/windows.js'
-import { endOfRun, type WindowRun, windowRunAt } from './window-runs.js'
+import type { WindowPlan } from './window-pushdown.js'
+import { endOfRun, isTiling, stampOf, type WindowRun, windowRunAt } from './window-runs.js'
 
-export interface SlotOptions extends BoundedWindows {
+export interface Slots {
+  add(chunk: Chunk, timeIndex: number): Iterable<null>
+  /** The windows in the order of the result. Null allows a pause. */
+  rows(): Iterable<WindowRow | null>
+}
+
+/** An empty window has a slot that the reducer has not seen. */
+export interface WindowRow {
+  readonly slot: number
+  readonly timeNs: bigint
+}
+
+export interface SlotOptions extends WindowPlan {
   readonly reducer: Reducer
   /** Otherwise a row outside the bounds only makes its windows exist, if they overlap the bounds. */
   readonly addsRowsOutside: boolean
@@ -30,9 +44,9 @@ interface Stretch extends TimeRange {
 /** Looking up a window takes as long as adding so many rows. */
 const LOOKUP_ROWS = 32
 
-export class WindowSlots {
+export class WindowSlots implements Slots {
   /** The slot of each window with rows, by its index. */
-  readonly slots = new Map<bigint, number>()
+  readonly #slots = new Map<bigint, number>()
   readonly #options: SlotOptions
   readonly #stretches: Stretch[] = []
   #last: Stretch = { startNs: 0n, endNs: 0n, slot: -1, next: null }
@@ -60,6 +74,15 @@ export class WindowSlots {
     }
   }
 
+  *rows(): Generator<WindowRow | null> {
+    const { windows, bounds, createEmpty, timeSource } = this.#options
+    const tiedEnd = timeSource === '_start' && !isTiling(windows) ? windows.cover(bounds.startNs).end : null
+    const filled = yield* sortListInSteps([...this.#slots.keys()], compareCells)
+    const indexes = mergeIndexes(filled, createEmpty ? windows.within(bounds) : [])
+    for (const index of tiedEnd === null ? indexes : filledFirst(indexes, filled, tiedEnd))
+      yield { slot: this.#slots.get(index) ?? this.#slots.size, timeNs: stampOf(windows.at(index), this.#options) }
+  }
+
   /** Adds rows as long as each run is in the window that has followed before. Returns the first other row. */
   #follow(chunk: Chunk, times: TimeColumn, from: number): number {
     const { reducer } = this.#options
@@ -81,10 +104,31 @@ export class WindowSlots {
   }
 
   #slotOf(index: bigint): number {
-    return this.slots.getOrInsertComputed(index, () => {
-      requireWithin('distinct', this.slots.size)
+    return this.#slots.getOrInsertComputed(index, () => {
+      requireWithin('distinct', this.#slots.size)
       this.#options.onSlot()
-      return this.slots.size
+      return this.#slots.size
     })
   }
+}
+
+/** The windows before `tiedEnd` are all stamped with the start of the range. Of those, Flux lists the ones with rows first. */
+function* filledFirst(indexes: Iterable<bigint>, filled: readonly bigint[], tiedEnd: bigint): Generator<bigint> {
+  const moved = filled.filter((index) => index < tiedEnd)
+  yield* moved
+  let next = 0
+  for (const index of indexes) {
+    if (index === moved[next]) next++
+    else yield index
+  }
+}
+
+/** The union of two ascending lists. */
+function* mergeIndexes(filled: readonly bigint[], all: Iterable<{ readonly index: bigint }>): Generator<bigint> {
+  let next = 0
+  for (const { index } of all) {
+    for (; next < filled.length && filled[next] <= index; next++) if (filled[next] < index) yield filled[next]
+    yield index
+  }
+  yield* filled.slice(next)
 }
