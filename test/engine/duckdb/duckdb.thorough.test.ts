@@ -28,11 +28,13 @@ function stream(sql: string, signal = new AbortController().signal) {
   return duckdb.chunks(sql, (prepared) => prepared.stream(), signal)
 }
 
-/** Makes one part of these chunks, and then calls `end`. */
-function append(table: string, chunks: readonly ColumnChunk[], end: () => unknown = () => {}): Promise<void> {
+/** Makes one part of these chunks. With `between`, it calls that, and then makes the same part again. */
+function append(table: string, chunks: readonly ColumnChunk[], between?: () => unknown): Promise<void> {
   async function* parts() {
     yield chunks
-    await end()
+    if (between === undefined) return
+    await between()
+    yield chunks
   }
   const types = chunks[0].columns.map(({ type }) => type)
   return duckdb.append({ table, types, parts: parts() }, { isOneTransaction: true })
@@ -113,7 +115,7 @@ it('NULLs and strings stay in their rows across vectors', async () => {
 })
 
 it('nothing stays behind of what failed while other statements held all memory', async () => {
-  const column = { type: 'integer', values: new BigInt64Array(2048), validity: null } as const
+  const column = { type: 'integer', values: new BigInt64Array(100_000), validity: null } as const
   const holders: AsyncGenerator<unknown>[] = []
   const failures: unknown[] = []
   const holdAllMemory = async (): Promise<void> => {
@@ -128,7 +130,7 @@ it('nothing stays behind of what failed while other statements held all memory',
     }
   }
   await duckdb.run('CREATE TABLE failed (n BIGINT)')
-  const created = append('failed', [{ rowCount: 2048, columns: [column] }], holdAllMemory)
+  const created = append('failed', [{ rowCount: 100_000, columns: [column] }], holdAllMemory)
   const error = await created.catch((cause) => duckdb.explain(cause))
   expect(error).toMatchObject({
     code: 'limit-exceeded',
