@@ -45,7 +45,7 @@ export const BY_OPERATORS = { ...IN_FILE_ORDER, kernelGroupTotalsMax: 0, searche
 export const IN_PARTS = { partBytesMin: 0, partBytesMax: 2048 }
 
 /** Limits with which even a few rows use the result cache. */
-export const CACHE_ALL = { cachedRowsMin: 0, cachedSeriesRowsMin: 0 }
+export const CACHE_ALL = { cachedRowsMin: 0, cachedSeriesRowsMin: 0, edgeSeriesMin: 2, edgeSeriesRows: 8 }
 
 /** Limits with which the block reader takes single pages wherever a file has them. */
 export const BY_PAGES = { pagedShareMax: Number.POSITIVE_INFINITY, boughtShareMax: 0 }

@@ -26,6 +26,7 @@ test('after any history, every reader of one node agrees with the model', timeou
   expect([...takenWays].sort()).toEqual([
     'blocks',
     'cached',
+    'edge',
     'ends',
     'file-order',
     'first-rows',

@@ -54,6 +54,7 @@ import { PinnedTables } from './pinned-tables.js'
 import { estimateBlocks, weighStrings } from './plan/estimate-blocks.js'
 import { planLargeScan } from './plan/plan-large-scan.js'
 import {
+  type CachePlan,
   isWorthAggregating,
   mayFitInSpans,
   needsEstimate,
@@ -69,6 +70,8 @@ import {
 import { planSpans } from './plan/plan-spans.js'
 import { type GroupSurvey, type MemoryFacts, surveyGroups, surveySources } from './plan/read-facts.js'
 import type { ReadLimits } from './plan/read-limits.js'
+import { EdgeReader } from './result-cache/edge-rows.js'
+import type { OpenEdges, ReadAggregates } from './result-cache/result-cache.js'
 import { type SpansOf, searchEnds, searchRows, wantsOnlyEnds } from './search-spans.js'
 import {
   EMPTY_SOURCE_SET,
@@ -152,20 +155,26 @@ export class TableReader implements Scanner {
       return this.#read(request, groups, signal, onPlan, (read) => this.#searchEnds(request, read, search))
     if (!isWorthAggregating(request, facts, readLimits)) return null
     return this.#read(request, groups, signal, onPlan, (read) => {
-      const cachedBytes = planCaching(request, { ...facts, memory: this.#memoryFacts() }, readLimits)
-      if (cachedBytes !== null) return this.#aggregateCached(request, read, cachedBytes, density)
+      const caching = planCaching(request, { ...facts, memory: this.#memoryFacts() }, readLimits)
+      if (caching !== null) return this.#aggregateCached(request, read, caching, density)
       return readNarrowed(request, read, (part, ofPart) => this.#aggregate(part, ofPart, { density }))
     })
   }
 
   /** The read holds all its results until its end. They count as query memory, also while a client is slow. */
-  #aggregateCached(request: AggregateRequest, read: OpenRead, byteCount: number, density: number | undefined) {
-    const share = this.#parts.options.queryMemory.of(read.signal).open()
-    read.releases.push(() => share.release())
-    share.take(byteCount)
+  #aggregateCached(request: AggregateRequest, read: OpenRead, plan: CachePlan, density: number | undefined) {
+    const memory = this.#parts.options.queryMemory.of(read.signal)
+    const [share, edgeShare] = [memory.open(), memory.open()]
+    read.releases.push(
+      () => share.release(),
+      () => edgeShare.release(),
+    )
+    share.take(plan.byteCount)
+    const openEdges: OpenEdges = (cached, known) =>
+      plan.edges && new EdgeReader(cached, read, plan.edges, edgeShare, known)
     const aggregate = (part: AggregateRequest, ofPart: OpenRead, known: KnownFacts) =>
       readNarrowed(part, ofPart, (narrowed, ofNarrowed) => this.#aggregate(narrowed, ofNarrowed, known))
-    return this.#parts.resultCache.read(request, read, async (part) => {
+    const readPart: ReadAggregates = async (part) => {
       if (part.range === request.range && part.groups === request.groups)
         return await aggregate(part, read, { density })
       const set = selectSources(read.set.sources, part.range)
@@ -173,7 +182,8 @@ export class TableReader implements Scanner {
       const groups = await surveyGroups(part.groups, read.context.pause)
       const listed = part.bucketStarts ? { ...part, bucketStarts: startsCovering(part.bucketStarts, part.range) } : part
       return await aggregate(listed, { ...read, set, groups }, { density, isBesideCached: true })
-    })
+    }
+    return this.#parts.resultCache.read(request, read, readPart, openEdges)
   }
 
   /** Leaves cold files to a scan, which fetches them together. */

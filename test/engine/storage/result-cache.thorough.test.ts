@@ -201,6 +201,24 @@ test('a total without buckets uses the result cache from its third visit on, and
   expect(await db.ask(text)).toEqual(['m | time=0 sum=1033920 mean=718 spread=2879 count=1440'])
 })
 
+test('a panel over several series keeps the points at its ends, and follows new ones', async () => {
+  const db = await openTestEngine(OPTIONS)
+  onTestFinished(() => db.remove())
+  const at = (minute: number) => START_NS + BigInt(minute) * MINUTE
+  const linesOf = (minute: number) => `m,host=a v=1 ${at(minute)}\nm,host=b v=2 ${at(minute)}`
+  const panelOf = (end: number) =>
+    `SELECT sum(v) FROM m WHERE time > ${at(end - 40)} AND time <= ${at(end)} GROUP BY time(10m)`
+  await db.write(Array.from({ length: 100 }, (_, minute) => linesOf(minute)).join('\n'))
+  const sums: string[] = []
+  for (let minute = 100; minute < 105; minute++) {
+    await db.write(linesOf(minute))
+    sums.push((await db.ask(panelOf(minute))).map((row) => row.split('sum=')[1]).join())
+  }
+  expect(sums.slice(-3)).toEqual(['21,30,30,30,9', '18,30,30,30,12', '15,30,30,30,15'])
+  const plan = await db.ask(`EXPLAIN ANALYZE ${panelOf(104)}`)
+  expect(plan.join().match(/(?<=way: )\w+/g)).toEqual(['cached', 'edge', 'edge'])
+})
+
 test('panels over 20 and 24 hours keep an entry each', async () => {
   const { waysOf } = await openWithMinutes()
   const endNs = START_NS + 1440n * MINUTE

@@ -21,7 +21,7 @@ test.for(BATCHES.map((seeds, i) => ({ seeds, first: seeds[0], tuning: NAMES[i % 
 
 test('the histories have taken each plan, and most of their responses had something to compare', () => {
   console.info(totals)
-  expect([...takenPlans].sort().join(' ')).toBe('blocks cached ends file-order first-rows kernel peaks sparse')
+  expect([...takenPlans].sort().join(' ')).toBe('blocks cached edge ends file-order first-rows kernel peaks sparse')
   expect(totals.filledCount / totals.comparedCount).toBeGreaterThan(0.4)
 })
 

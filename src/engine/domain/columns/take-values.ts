@@ -17,6 +17,12 @@ export function takeTimes(times: BigInt64Array, rows: ArrayLike<number>): BigInt
   return takeValues({ type: 'time', values: times, validity: null }, rows).values as BigInt64Array
 }
 
+export function takeNumbers(numbers: Int32Array, indexes: ArrayLike<number>): Int32Array {
+  const taken = new Int32Array(indexes.length)
+  for (let i = 0; i < taken.length; i++) taken[i] = numbers[indexes[i]]
+  return taken
+}
+
 function takeHalves(source: Int32Array, rows: ArrayLike<number>, target: Int32Array): void {
   for (let i = 0; i < rows.length; i++) {
     target[2 * i] = source[2 * rows[i]]

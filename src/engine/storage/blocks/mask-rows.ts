@@ -1,10 +1,11 @@
 /**
  * Evaluates conditions on fields. The result is a *mask*: a bitmap of the rows that pass, which can take the place of a column's validity.
- * The kernel compares fields with numbers and booleans, a loop compares strings, and AND and OR combine words.
+ * The kernel compares fields with numbers and booleans, loops compare and match strings, and AND and OR combine words.
  * `compileRowCondition` decides everything else.
  */
 
 import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
+import { compileRegex } from '../../domain/compile-regex.js'
 import type { Steps } from '../../domain/work/steps.js'
 import type { Expr } from '../../influxql/ast.js'
 import { KERNEL_START, kernel, kernelWords, placeAfter, placeValues } from '../../kernel/kernel.js'
@@ -21,6 +22,7 @@ import { columnOf, type RowSlice } from './row-slice.js'
 const PASSING = { '<': 0b0010, '>': 0b0100, '=': 0b1000, '<=': 0b1010, '>=': 0b1100, '!=': 0b0111 }
 /** What `compareRows` may read behind the last row. */
 const OVERREAD_BYTES = 256
+const KNOWN_TEXTS_MAX = 256
 
 export class RowMasker {
   readonly #fields: readonly ScanField[]
@@ -37,13 +39,12 @@ export class RowMasker {
   }
 
   *#mask(condition: Comparisons, slice: RowSlice): Steps<Uint32Array> {
-    if ('text' in condition) return compareTexts(condition, slice)
+    if ('text' in condition)
+      return condition.op.endsWith('~') ? yield* matchTexts(condition, slice) : compareTexts(condition, slice)
     if ('field' in condition) return compare(condition, slice, this.#fields[condition.field])
     if ('expr' in condition) {
       const passes = compileRowCondition(condition.expr, lookUpIn(slice, this.#fields), 'missing')
-      const mask = new Uint32Array(validityWordCount(slice.to - slice.from))
-      for (const row of yield* findPassing(slice.to - slice.from, passes)) setValid(mask, row)
-      return mask
+      return yield* maskPassing(slice, passes)
     }
     const mask = yield* this.#mask(condition.operands[0], slice)
     for (const operand of condition.operands.slice(1)) {
@@ -92,6 +93,23 @@ function compareTexts({ op, field, text }: TextComparison, { columns, from, to }
     const isEqual = values instanceof PackedTexts ? values.equals(row, bytes) : values[row] === text
     if (isEqual === (op === '=') && isValid(validity, row)) setValid(mask, row - from)
   }
+  return mask
+}
+
+/** Most columns have few distinct strings, so it remembers the outcomes of the first ones. */
+function matchTexts({ op, field, text: source }: TextComparison, slice: RowSlice): Steps<Uint32Array> {
+  const [column, regex, known] = [slice.columns[field], compileRegex(source), new Map<string, boolean>()]
+  return maskPassing(slice, (row) => {
+    if (column?.type !== 'string' || !isValid(column.validity, slice.from + row)) return false
+    const text = column.values.at(slice.from + row) as string
+    if (known.size === KNOWN_TEXTS_MAX) return regex.test(text) === (op === '=~')
+    return (known.get(text) ?? known.set(text, regex.test(text)).get(text)) === (op === '=~')
+  })
+}
+
+function* maskPassing({ from, to }: RowSlice, passes: (row: number) => boolean): Steps<Uint32Array> {
+  const mask = new Uint32Array(validityWordCount(to - from))
+  for (const row of yield* findPassing(to - from, passes)) setValid(mask, row)
   return mask
 }
 

@@ -46,7 +46,11 @@ export function* mergeSeries(group: number, all: readonly SeriesSlices[], reques
 }
 
 /** Returns the rows of one series after the other. */
-function* copySpan(group: number, span: readonly SeriesSlices[], fields: readonly ScanField[]): Steps<GroupRows> {
+export function* copySpan(
+  group: number,
+  span: readonly SeriesSlices[],
+  fields: readonly ScanField[],
+): Steps<GroupRows> {
   const slices: RowSlice[] = []
   for (const each of span) for (const slice of each.slices) slices.push(slice)
   const rowCount = slices.reduce((sum, { from, to }) => sum + to - from, 0)

@@ -28,7 +28,6 @@ import { MemtableBatch } from './memtable-batch.js'
 import { areAscending, orderSlices } from './order-slices.js'
 import { type RowSlice, segmentOf } from './row-slice.js'
 import { mergeSegments, type SeriesSegment } from './series-segment.js'
-import { sortByStamp } from './sort-by-stamp.js'
 
 /** A series to read, and then its rows. */
 export interface SeriesRows {
@@ -161,7 +160,7 @@ export class SeriesReader {
 
   *#merge(slices: readonly RowSlice[]): Steps<SeriesSegment> {
     const segments = slices.map((slice) => segmentOf(slice, this.#fields))
-    return yield* mergeSegments(this.#fields.at(-1) === STAMP_FIELD ? [yield* sortByStamp(segments)] : segments)
+    return yield* mergeSegments(segments, this.#fields.at(-1) === STAMP_FIELD)
   }
 }
 

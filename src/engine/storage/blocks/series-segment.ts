@@ -5,8 +5,9 @@
 
 import { type Column, type ColumnType, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import { emptyValues } from '../../domain/columns/empty-column.js'
-import { readHalves } from '../../domain/columns/halves-of.js'
-import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
+import { halvesOf } from '../../domain/columns/halves-of.js'
+import { takeNumbers, takeTimes, takeValues } from '../../domain/columns/take-values.js'
+import { countUp } from '../../domain/work/sort-in-steps.js'
 import { mapColumnsInSteps, PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import { concatColumns } from '../concat-columns.js'
 
@@ -16,83 +17,94 @@ export interface SeriesSegment {
   readonly columns: readonly Column[]
 }
 
-/** The oldest source is first in `segments`. A segment may have a time twice. Then the later row is the newer one. */
-export function* mergeSegments(segments: readonly SeriesSegment[]): Steps<SeriesSegment> {
-  const unique: SeriesSegment[] = []
-  for (const segment of segments) if (segment.times.length > 0) unique.push(yield* withoutRepeats(segment))
-  if (unique.length === 0) return segments[0]
-  const inOrder = unique.toSorted((a, b) => (a.times[0] < b.times[0] ? -1 : 1))
-  // Files mostly have one after the other what was written one after the other.
-  if (inOrder.every(({ times }, i) => i === 0 || inOrder[i - 1].times.at(-1)! < times[0])) return joinSegments(inOrder)
-  let merged = unique[0]
-  for (const segment of unique.slice(1)) merged = yield* mergeTwo(merged, segment)
-  return merged
-}
-
-function* withoutRepeats(segment: SeriesSegment): Steps<SeriesSegment> {
-  const { times } = segment
-  for (let i = 1; i < times.length; i++) if (times[i] === times[i - 1]) return yield* foldRepeats(segment)
-  return segment
-}
-
-function* foldRepeats({ times, columns }: SeriesSegment): Steps<SeriesSegment> {
-  const starts = startsOfRuns(times)
+/**
+ * The oldest source is first in `segments`. A segment may have a time twice. Then the later row is the newer one. If they `haveStamps`,
+ * those are their last column, which the result lacks.
+ */
+export function* mergeSegments(segments: readonly SeriesSegment[], haveStamps = false): Steps<SeriesSegment> {
+  const { times, columns } = joinSegments(segments)
+  const [halves, ends] = [halvesOf(times), [0]]
+  for (const segment of segments) ends.push(ends.at(-1)! + segment.times.length)
+  const order = yield* mergeRuns(halves, ends)
+  const starts = startsOfPoints(order, halves)
+  const fields = haveStamps ? columns.slice(0, -1) : columns
+  if (segments.length === 1 && starts.length === times.length) return { times, columns: fields }
+  yield null
+  const stamps = haveStamps ? columns.at(-1)! : null
   return {
-    times: takeTimes(times, starts),
-    columns: yield* mapColumnsInSteps(columns, starts.length, (column) =>
-      takeValues(column, newestValidRows(column, starts, times.length)),
-    ),
+    times: takeTimes(times, takeNumbers(order, starts)),
+    columns: yield* takeNewest(fields, stamps, order, starts),
   }
 }
 
-/** A run has the rows with one time. */
-function startsOfRuns(times: BigInt64Array): number[] {
-  const halves = readHalves(times)
-  const starts = [0]
-  for (let i = 2; i < 2 * times.length; i += 2) {
-    if (halves[i] !== halves[i - 2] || halves[i + 1] !== halves[i - 1]) starts.push(i >> 1)
+/** A stable merge sort of rows whose times ascend between any two of the `bounds`. */
+function* mergeRuns(halves: Int32Array, bounds: readonly number[]): Steps<Int32Array> {
+  let order = countUp(halves.length / 2)
+  for (; bounds.length > 2; bounds = bounds.filter((_, i, all) => i % 2 === 0 || i === all.length - 1)) {
+    const merged = order.slice()
+    for (let i = 0; i + 2 < bounds.length; i += 2)
+      mergeTwo(halves, order, merged, bounds[i], bounds[i + 1], bounds[i + 2])
+    order = merged
+    if (order.length > PIECE_ROWS) yield null
   }
-  return starts
+  return order
 }
 
-/** A run without a value gives its first row. */
-export function newestValidRows({ validity }: Column, starts: readonly number[], rowCount: number): number[] {
-  return starts.map((start, run) => {
-    let row = (run + 1 < starts.length ? starts[run + 1] : rowCount) - 1
-    while (row > start && !isValid(validity, row)) row--
-    return row
-  })
+function mergeTwo(
+  halves: Int32Array,
+  order: Int32Array,
+  merged: Int32Array,
+  from: number,
+  middle: number,
+  to: number,
+): void {
+  for (let a = from, b = middle, at = from; at < to; at++) {
+    const isNewerFirst = a === middle || (b < to && compareTimes(halves, order[b], order[a]) < 0)
+    merged[at] = isNewerFirst ? order[b++] : order[a++]
+  }
 }
 
-function* mergeTwo(older: SeriesSegment, newer: SeriesSegment): Steps<SeriesSegment> {
-  const a = older.times
-  const b = newer.times
-  /** The row in each of the two segments, or -1. */
-  const fromOlder: number[] = []
-  const fromNewer: number[] = []
-  for (let i = 0, j = 0; i < a.length || j < b.length;) {
-    const takesOlder = j >= b.length || (i < a.length && a[i] <= b[j])
-    const takesNewer = i >= a.length || (j < b.length && b[j] <= a[i])
-    fromOlder.push(takesOlder ? i++ : -1)
-    fromNewer.push(takesNewer ? j++ : -1)
-    if (fromOlder.length % PIECE_ROWS === 0) yield null
+function compareTimes(halves: Int32Array, a: number, b: number): number {
+  return halves[2 * a + 1] - halves[2 * b + 1] || (halves[2 * a] >>> 0) - (halves[2 * b] >>> 0)
+}
+
+/** In `order`, the rows of a point are neighbours. Returns the place of each point's first row. `series` is needed for several series. */
+export function startsOfPoints(order: Int32Array, halves: Int32Array, series?: Int32Array): Int32Array {
+  const starts = new Int32Array(order.length)
+  let count = Math.min(1, order.length)
+  for (let i = 1; i < order.length; i++) {
+    const [a, b] = [order[i - 1], order[i]]
+    if (compareTimes(halves, a, b) !== 0 || series?.[a] !== series?.[b]) starts[count++] = i
   }
-  const times = new BigInt64Array(fromOlder.length)
-  for (let k = 0; k < times.length; k++) {
-    times[k] = fromOlder[k] >= 0 ? a[fromOlder[k]] : b[fromNewer[k]]
-    if (k % PIECE_ROWS === PIECE_ROWS - 1) yield null
-  }
-  const columns = yield* mapColumnsInSteps(older.columns, times.length, (column, c) =>
-    gather(column.type, times.length, (k) => {
-      const other = newer.columns[c]
-      const isFromNewer = fromNewer[k] >= 0 && (fromOlder[k] < 0 || isValid(other.validity, fromNewer[k]))
-      return isFromNewer ? [other, fromNewer[k]] : [column, fromOlder[k]]
-    }),
+  return starts.subarray(0, count)
+}
+
+/** Returns the winning value of each point: that with the highest stamp, or else the last one in `order`. */
+export function takeNewest(
+  columns: readonly Column[],
+  stamps: Column | null,
+  order: Int32Array,
+  starts: Int32Array,
+): Steps<Column[]> {
+  return mapColumnsInSteps(columns, order.length, (column) =>
+    takeValues(column, starts.length === order.length ? order : findNewest(column, stamps, order, starts)),
   )
-  return { times, columns }
 }
 
-/** Joins segments, each of which is later than the one before. */
+/** A point without a value gives its first row. Rows from before the cluster have no stamp, which counts as the lowest. */
+function findNewest({ validity }: Column, stamps: Column | null, order: Int32Array, starts: Int32Array): Int32Array {
+  const stampOf = (row: number) => (stamps !== null && isValid(stamps.validity, row) ? stamps.values[row] : 0n)
+  const rows = takeNumbers(order, starts)
+  for (let point = 0; point < starts.length; point++) {
+    for (let i = starts[point] + 1, end = point + 1 < starts.length ? starts[point + 1] : order.length; i < end; i++) {
+      if (!isValid(validity, order[i])) continue
+      if (!isValid(validity, rows[point]) || stampOf(order[i]) >= stampOf(rows[point])) rows[point] = order[i]
+    }
+  }
+  return rows
+}
+
+/** Puts the rows of the segments one after the other. */
 export function joinSegments(segments: readonly SeriesSegment[]): SeriesSegment {
   if (segments.length === 1) return segments[0]
   const rowCount = segments.reduce((sum, { times }) => sum + times.length, 0)

@@ -5,14 +5,14 @@
 
 import { sumBy } from 'es-toolkit'
 import type { Column } from '../../domain/columns/column.js'
-import { takeTimes } from '../../domain/columns/take-values.js'
+import { emptyColumn } from '../../domain/columns/empty-column.js'
+import { takeNumbers, takeTimes } from '../../domain/columns/take-values.js'
 import type { TimeRange } from '../../domain/time-range.js'
 import type { MemoryShare, QueryMemory } from '../../domain/work/memory-budget.js'
 import { finishWith, mapColumnsInSteps } from '../../domain/work/steps.js'
 import type { ScanField } from '../../query/scan.js'
 import { STRING_BYTES, takeRows } from '../blocks/compact-column.js'
 import { concatColumns } from '../concat-columns.js'
-import type { FileOrderPlan } from '../plan/plan-read.js'
 import type { Piece } from './walk-sources.js'
 
 export interface CollectedRows {
@@ -36,7 +36,11 @@ const FILL = 0.7
 const GROWTH = 4
 
 /** Reads that began together all saw the same free memory. So a part also overflows when queries hold more than half of theirs. */
-export function openRoom(memory: QueryMemory, { partBytes, partBytesMin }: FileOrderPlan, pause: Room['pause']): Room {
+export function openRoom(
+  memory: QueryMemory,
+  { partBytes, partBytesMin }: { partBytes: number; partBytesMin: number },
+  pause: Room['pause'],
+): Room {
   const fits = (byteCount: number) =>
     byteCount <= partBytes && (byteCount <= partBytesMin || memory.heldBytes <= memory.byteCountMax / 2)
   return { share: memory.open(), byteCountMax: partBytes, pause, fits }
@@ -49,9 +53,9 @@ export function collectedBytes(fieldCount: number): number {
 
 /** Copies the first fields of the rows that count. Returns null as soon as they take more than the room. */
 export async function collectRows(
-  pieces: AsyncIterable<Piece>,
+  pieces: AsyncIterable<Piece> | Iterable<Piece>,
   fields: readonly ScanField[],
-  { share, pause, fits }: Room,
+  { share, pause, fits }: Omit<Room, 'byteCountMax'>,
 ): Promise<CollectedRows | null> {
   const copies: { columns: Column[]; from: 0; to: number; series: Int32Array }[] = []
   let byteCount = 0
@@ -68,7 +72,8 @@ export async function collectRows(
     copies.push({ columns, from: 0, to: rows.length, series: takeNumbers(piece.series, rows) })
   }
   const series = new Int32Array(sumBy(copies, ({ to }) => to))
-  if (copies.length === 0) return { series, times: new BigInt64Array(0), columns: [], byteCount }
+  if (copies.length === 0)
+    return { series, times: new BigInt64Array(0), columns: fields.map(({ type }) => emptyColumn(type, 0)), byteCount }
   for (let i = 0, at = 0; i < copies.length; at += copies[i++].to) series.set(copies[i].series, at)
   const joined = mapColumnsInSteps(copies[0].columns, series.length, (_, i) => concatColumns(copies, i, series.length))
   const columns = await finishWith(joined, pause)
@@ -79,12 +84,6 @@ function listCounted(series: Int32Array): number[] {
   const rows: number[] = []
   for (let row = 0; row < series.length; row++) if (series[row] >= 0) rows.push(row)
   return rows
-}
-
-export function takeNumbers(numbers: Int32Array, indexes: ArrayLike<number>): Int32Array {
-  const taken = new Int32Array(indexes.length)
-  for (let i = 0; i < taken.length; i++) taken[i] = numbers[indexes[i]]
-  return taken
 }
 
 function textBytesOf({ type, values }: Column): number {

@@ -3,25 +3,24 @@
  * point. The rows inside them are collected and sorted first, so that the newest value of each field wins before the condition sees it.
  */
 
-import { type Column, isValid } from '../../domain/columns/column.js'
 import { halvesOf } from '../../domain/columns/halves-of.js'
 import { orderByTime, sortByDigit } from '../../domain/columns/order-by-time.js'
-import { takeTimes, takeValues } from '../../domain/columns/take-values.js'
+import { takeNumbers, takeTimes } from '../../domain/columns/take-values.js'
 import { coarsenRanges, rangeSetOf } from '../../domain/range-set.js'
 import { STAMP_FIELD } from '../../domain/stamp-field.js'
 import { intersection, type TimeRange } from '../../domain/time-range.js'
 import type { QueryMemory } from '../../domain/work/memory-budget.js'
-import { finishWith, mapColumnsInSteps, PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
+import { finishWith, PIECE_ROWS, type Steps } from '../../domain/work/steps.js'
 import type { Expr } from '../../influxql/ast.js'
 import { compileRowCondition, findPassing } from '../../query/operators/row-condition.js'
 import type { ScanRequest } from '../../query/scan.js'
 import { countSeries } from '../blocks/choose-pages.js'
 import { lookUpIn, RowMasker } from '../blocks/mask-rows.js'
 import { sliceOf } from '../blocks/row-slice.js'
-import { newestValidRows } from '../blocks/series-segment.js'
+import { startsOfPoints, takeNewest } from '../blocks/series-segment.js'
 import type { FileOrderPlan } from '../plan/plan-read.js'
 import { estimateRows, isRanked, type SourceSet } from '../source-set.js'
-import { type CollectedRows, collectedBytes, collectInSpans, openRoom, takeNumbers } from './collect-rows.js'
+import { collectedBytes, collectInSpans, openRoom } from './collect-rows.js'
 import { dropUnmasked, type Piece, type Walk, type WalkContext, walkSources } from './walk-sources.js'
 import { type GroupRange, WantedSeries } from './wanted-series.js'
 
@@ -92,11 +91,22 @@ export class PointWalker {
     const cutting = { firstShare: room.byteCountMax / (rowCount * collectedBytes(fields.length)), isDescending: false }
     try {
       for await (const rows of collectInSpans(walk.range, cutting, { walk: walkSpan, fields }, room)) {
-        const order = await finishWith(sortPoints(rows, hasStamps, wanted), pause)
-        for (let from = 0, to = 0; from < order.length; from = to) {
-          to = Math.min(order.length, from + PIECE_ROWS)
-          while (to < order.length && isSamePoint(rows.series, halvesOf(rows.times), order[to - 1], order[to])) to++
-          const piece = await finishWith(takePoints(rows, order.subarray(from, to), walk.fields.length), pause)
+        const { series, times, columns } = rows
+        const order = sortByDigit(await finishWith(orderByTime(times), pause), wanted.positionsOf(series), wanted.count)
+        await pause()
+        const all = startsOfPoints(order, halvesOf(times), series)
+        for (let point = 0; point < all.length; point += PIECE_ROWS) {
+          const own = order.subarray(all[point], all.at(point + PIECE_ROWS))
+          const starts = all.subarray(point, point + PIECE_ROWS).map((start) => start - all[point])
+          const values = takeNewest(
+            columns.slice(0, walk.fields.length),
+            hasStamps ? columns.at(-1)! : null,
+            own,
+            starts,
+          )
+          const firstRows = takeNumbers(own, starts)
+          const slice = sliceOf({ times: takeTimes(times, firstRows), columns: await finishWith(values, pause) })
+          const piece = { ...slice, series: takeNumbers(series, firstRows) }
           if (walk.filter !== null) dropUnmasked(piece.series, await finishWith(masker.mask(walk.filter, piece), pause))
           yield piece
         }
@@ -118,45 +128,4 @@ export class PointWalker {
     }
     for (const row of yield* findPassing(positions.length, fails)) piece.series[row] = -1
   }
-}
-
-/** Sorts by series and time. The row that wins comes last: that with the highest stamp, or else of the newest source. */
-function* sortPoints(
-  { series, times, columns }: CollectedRows,
-  hasStamps: boolean,
-  wanted: WantedSeries,
-): Steps<Int32Array> {
-  const byStamp = hasStamps ? yield* orderByTime(stampsOf(columns.at(-1)!)) : undefined
-  const byTime = yield* orderByTime(times, byStamp)
-  yield null
-  return sortByDigit(byTime, wanted.positionsOf(series), wanted.count)
-}
-
-/** Rows from before the cluster have no stamp, and get the lowest one. */
-function stampsOf({ values, validity }: Column): BigInt64Array {
-  for (let row = 0; validity !== null && row < values.length; row++) if (!isValid(validity, row)) values[row] = 0n
-  return values as BigInt64Array
-}
-
-function isSamePoint(series: Int32Array, halves: Int32Array, a: number, b: number): boolean {
-  return series[a] === series[b] && halves[2 * a] === halves[2 * b] && halves[2 * a + 1] === halves[2 * b + 1]
-}
-
-function* takePoints({ series, times, columns }: CollectedRows, order: Int32Array, fieldCount: number): Steps<Piece> {
-  const starts = startsOfPoints(series, halvesOf(times), order)
-  const firstRows = takeNumbers(order, starts)
-  const taken = yield* mapColumnsInSteps(columns.slice(0, fieldCount), order.length, (column) => {
-    const sorted = takeValues(column, order)
-    return starts.length === order.length ? sorted : takeValues(sorted, newestValidRows(sorted, starts, order.length))
-  })
-  return {
-    ...sliceOf({ times: takeTimes(times, firstRows), columns: taken }),
-    series: takeNumbers(series, firstRows),
-  }
-}
-
-function startsOfPoints(series: Int32Array, halves: Int32Array, order: Int32Array): number[] {
-  const starts = [0]
-  for (let i = 1; i < order.length; i++) if (!isSamePoint(series, halves, order[i - 1], order[i])) starts.push(i)
-  return starts
 }

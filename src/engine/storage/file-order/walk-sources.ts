@@ -213,7 +213,7 @@ function droppedSpans(source: Source, { range, skipped }: Walk): TimeSpan[] {
   return [...outside, ...skipped].flatMap((each) => clipSpan(spanOf(source), each) ?? [])
 }
 
-function dropTimes(series: Int32Array, halves: Int32Array, { minNs, maxNs }: TimeSpan): void {
+export function dropTimes(series: Int32Array, halves: Int32Array, { minNs, maxNs }: TimeSpan): void {
   const [[minLow, minHigh], [maxLow, maxHigh]] = [splitInteger(minNs), splitInteger(maxNs)]
   for (let row = 0; row < series.length; row++) {
     const [low, high] = [halves[2 * row] >>> 0, halves[2 * row + 1]]

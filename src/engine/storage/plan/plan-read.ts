@@ -8,11 +8,13 @@
 import { isNumeric } from '../../domain/field-type.js'
 import { floorToInterval, TIMESTAMP_NS_MIN, type TimeRange } from '../../domain/time-range.js'
 import { type Buckets, isFolded } from '../../query/operators/bucket-fold.js'
+import { groupTotalsBytes } from '../../query/operators/cell-totals.js'
 import { reducedType } from '../../query/operators/reduce.js'
 import type { FixedWindow } from '../../query/operators/window.js'
 import type { AggregateCall, AggregateRequest, Peak, ScanRequest } from '../../query/scan.js'
 import { GATHERED_BYTES_MAX, GATHERED_FUNCTIONS } from '../blocks/gathered-values.js'
 import { CELL_BYTES, SPARSE_FUNCTIONS } from '../blocks/sparse/call-totals.js'
+import { collectedBytes } from '../file-order/collect-rows.js'
 import { inChunks } from '../result-cache/chunk-totals.js'
 import { wantsOnlyEnds } from '../search-spans.js'
 import type { BlockEstimate } from './estimate-blocks.js'
@@ -78,6 +80,19 @@ export interface FileOrderPlan {
   readonly isSorted?: boolean
 }
 
+export interface CachePlan {
+  /** Of the results. */
+  readonly byteCount: number
+  /** Null: the partial buckets are read like any others. */
+  readonly edges: EdgePlan | null
+}
+
+export interface EdgePlan {
+  /** A whole number of buckets. */
+  readonly lengthNs: bigint
+  readonly byteCountMax: number
+}
+
 export type ScanPlan = { readonly reason: string } & (
   | BlocksPlan
   | { readonly kind: 'first-rows' }
@@ -109,6 +124,8 @@ const LARGE_FETCH = 'the blocks of cold files would take more than half of their
 const LARGE_GROUP = 'the largest group does not fit into memory'
 const MANY_LOOKUPS = 'there are many series with few rows each'
 const MANY_DECODES = 'the blocks do not fit into memory, and many series share each block'
+/** The start of a range lies in one edge, and its new buckets in up to two. */
+const EDGE_COUNT_MAX = 3
 const IN_MEMORY = 'most of the work is in rows in memory'
 
 export function needsFooters({ kind }: ReadPlan): boolean {
@@ -177,8 +194,8 @@ export function planAggregate(request: AggregateRequest, facts: ReadFacts, limit
   return { kind: 'kernel', buckets, hasFilter, reservedBytes, isStreamed, reason: 'the functions are simple' }
 }
 
-/** Returns the bytes of the request's results if they are worth an entry of the result cache, and fit into memory. Otherwise null. */
-export function planCaching(asked: AggregateRequest, facts: ReadFacts, limits: ReadLimits): number | null {
+/** Returns null unless the request's results are worth an entry of the result cache, and fit into memory. */
+export function planCaching(asked: AggregateRequest, facts: ReadFacts, limits: ReadLimits): CachePlan | null {
   const { groups, sources, memory } = facts
   const request = asked.window === null ? inChunks(asked, sources.storedRange) : asked
   if (request === null || sources.hasMixedTypes || groups.filter === undefined) return null
@@ -190,7 +207,37 @@ export function planCaching(asked: AggregateRequest, facts: ReadFacts, limits: R
   if (work < Math.max(limits.cachedRowsMin, limits.cachedSeriesRowsMin * groups.seriesCount)) return null
   const { count } = bucketsOf(request, facts)
   const byteCount = 8 * (count * calls.length * request.groups.length + groups.seriesCount)
-  return byteCount <= limits.cachedShareMax * Math.min(memory.cacheBytes, memory.freeBytes) ? byteCount : null
+  const byteCountMax = limits.cachedShareMax * Math.min(memory.cacheBytes, memory.freeBytes)
+  return byteCount <= byteCountMax
+    ? { byteCount, edges: planEdges(request, facts, byteCountMax - byteCount, limits) }
+    : null
+}
+
+/** The number of buckets in an edge is a power of two, so that it stays the same from one refresh to the next. */
+function planEdges(
+  request: AggregateRequest,
+  { groups, sources }: ReadFacts,
+  freeBytes: number,
+  limits: ReadLimits,
+): EdgePlan | null {
+  const { bucketStarts, fields, window } = request
+  if (
+    bucketStarts !== undefined ||
+    groups.seriesCount < limits.edgeSeriesMin ||
+    fields.some(({ type }) => type === 'string')
+  )
+    return null
+  const { intervalNs } = window as FixedWindow
+  const bucketRows =
+    (sources.rowCount * Number(intervalNs)) / Number(sources.storedRange.endNs - sources.storedRange.startNs)
+  const bucketCount = 2 ** Math.max(0, Math.round(Math.log2((limits.edgeSeriesRows * groups.seriesCount) / bucketRows)))
+  const byteCountMax = Math.min(limits.edgeBytesMax, freeBytes / EDGE_COUNT_MAX)
+  const totalsBytes = request.groups.length * groupTotalsBytes(bucketCount, request.calls.length)
+  // Half of the room is for an estimate that is too low.
+  const fits = Math.max(totalsBytes, 2 * bucketCount * bucketRows * collectedBytes(fields.length)) <= byteCountMax
+  return fits && bucketCount * request.calls.length <= limits.kernelGroupTotalsMin
+    ? { lengthNs: BigInt(bucketCount) * intervalNs, byteCountMax }
+    : null
 }
 
 /** Whether storage should compute the aggregates. If not, it returns rows, and the operators compute them one group at a time. */

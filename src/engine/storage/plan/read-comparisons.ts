@@ -15,8 +15,9 @@ export interface Comparison {
 }
 
 export interface TextComparison {
-  readonly op: '=' | '!='
+  readonly op: '=' | '!=' | '=~' | '!~'
   readonly field: number
+  /** The literal, or the source of the regex. */
   readonly text: string
 }
 
@@ -25,7 +26,7 @@ export type Comparisons =
   | Comparison
   | { readonly op: 'AND' | 'OR'; readonly operands: readonly Comparisons[] }
   | TextComparison
-  /** Any other comparison, or a match. */
+  /** Any other comparison. */
   | { readonly expr: Expr }
 
 /** Each comparison goes through all blocks or rows without a pause. */
@@ -50,11 +51,12 @@ function readTextComparison(
   { op, lhs, rhs }: Extract<Expr, { kind: 'binary' }>,
   fields: readonly ScanField[],
 ): TextComparison | null {
-  if ((op !== '=' && op !== '!=') || lhs.kind !== 'varref' || rhs.kind !== 'string' || !rhs.value.isWellFormed())
-    return null
+  const isEquality = (op === '=' || op === '!=') && rhs.kind === 'string' && rhs.value.isWellFormed()
+  const isMatch = (op === '=~' || op === '!~') && rhs.kind === 'regex'
+  if (!(isEquality || isMatch) || lhs.kind !== 'varref') return null
   const field = referredField(fields, lhs)
   const isText = fields[field]?.type === 'string' && [null, 'field', 'string'].includes(lhs.type)
-  return isText ? { op, field, text: rhs.value } : null
+  return isText ? { op, field, text: rhs.kind === 'regex' ? rhs.source : rhs.value } : null
 }
 
 /** Returns null if the condition has anything but comparisons and matches, or too many of them. */

@@ -53,6 +53,10 @@ export const READ_LIMITS = {
   /** With fewer rows, in all or in a series, reading both ends of the range takes as long as reading all of it. */
   cachedRowsMin: 50_000,
   cachedSeriesRowsMin: 512,
+  /** From so many series on, an entry also keeps the points at both ends of its range: about this many of each series, in this much memory. */
+  edgeSeriesMin: 32,
+  edgeSeriesRows: 32,
+  edgeBytesMax: 32 * 2 ** 20,
   /** The finished buckets of one request may take this share of what a read may put into the cache, and of the free query memory. */
   cachedShareMax: 1 / 2,
   /** The memory for the rows or totals that a read in file order has at a time. Each further part costs another walk. */

@@ -64,6 +64,28 @@ export function* compareSources(
   return changed
 }
 
+/** The rows of a memtable from `from` on. */
+export interface NewRows {
+  readonly source: MemtableSource
+  readonly from: number
+}
+
+/** Returns the rows that memtables have gained, or null if the sources differ in anything else. */
+export function findNewRows(before: readonly SeenSource[], now: readonly Source[]): NewRows[] | null {
+  const unmatched = new Map(before.map((seen) => [seen.identity, seen]))
+  const added: NewRows[] = []
+  for (const source of now) {
+    const seen = seeSource(source)
+    const earlier = unmatched.get(seen.identity)
+    unmatched.delete(seen.identity)
+    if ([...differentDeletes(earlier?.deletes ?? [], seen.deletes)].length > 0) return null
+    // A snapshot may see fewer rows than the read before it.
+    if (source.kind === 'file' ? earlier === undefined : seen.rowCount < (earlier?.rowCount ?? 0)) return null
+    if (source.kind === 'memtable') added.push({ source, from: earlier?.rowCount ?? 0 })
+  }
+  return unmatched.size === 0 ? added : null
+}
+
 function rangeOf({ minNs, maxNs }: TimeSpan): TimeRange {
   return { startNs: minNs, endNs: maxNs + 1n }
 }

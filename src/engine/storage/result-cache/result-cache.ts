@@ -7,6 +7,7 @@
  * A key is only a hint: an entry also has the series of each group, and serves no others (group-ids.ts). Entries live in the column cache.
  */
 
+import { sumBy } from 'es-toolkit'
 import { coarsenRanges, rangeSetOf, subtractRanges } from '../../domain/range-set.js'
 import { tableKey } from '../../domain/table-name.js'
 import { intersection, type TimeRange } from '../../domain/time-range.js'
@@ -20,6 +21,7 @@ import type { OpenRead, Results } from '../open-read.js'
 import { clipToSources } from '../source-set.js'
 import { chunkJoiner, inChunks } from './chunk-totals.js'
 import { compareSources, type SeenSource, seeSource } from './compare-sources.js'
+import type { Edge, EdgeReader } from './edge-rows.js'
 import { type GroupIds, listGroupIds, matchGroups } from './group-ids.js'
 import { type BucketPart, type ByGroup, bucketJoiner } from './join-buckets.js'
 
@@ -36,11 +38,16 @@ interface Content {
   readonly ids: GroupIds
   readonly sources: readonly SeenSource[]
   readonly results: ByGroup
+  readonly edges?: readonly Edge[] | undefined
+  /** Without the sources and the edges. */
   readonly byteCount: number
 }
 
 /** Reads the request, or a part of its range and groups, from the pinned sources. */
 export type ReadAggregates = (part: AggregateRequest) => Promise<Results<GroupAggregates>>
+
+/** Returns null if the request has no edges. */
+export type OpenEdges = (request: AggregateRequest, known: readonly Edge[]) => EdgeReader | null
 
 /** The keys of the column cache begin with the id of a file. No file has this one. */
 const OWNER = { id: 0, maxNs: 0n }
@@ -60,7 +67,12 @@ export class ResultCache {
   }
 
   /** The request is one that `planCaching` accepts. */
-  async *read(asked: AggregateRequest, open: OpenRead, read: ReadAggregates): AsyncGenerator<GroupAggregates> {
+  async *read(
+    asked: AggregateRequest,
+    open: OpenRead,
+    read: ReadAggregates,
+    openEdges: OpenEdges,
+  ): AsyncGenerator<GroupAggregates> {
     const { set, groups, context } = open
     const stored = clipToSources(set.sources, asked.range)
     if (stored === null) return
@@ -90,15 +102,22 @@ export class ResultCache {
     }
     open.onPlan?.({ table: request.table, kind: 'cached', reason: 'the sources of finished buckets have not changed' })
     const earlier = await readUnmatched(request, known!.results, matches, read)
-    const join = bucketJoiner(await readAround(request, subtractRanges([stored], kept), kept, earlier, read))
+    const hasSameGroups = matches.length === known!.results.length && matches.every((match, group) => match === group)
+    const edgeReader = openEdges(request, (hasSameGroups && known!.edges) || [])
+    const readFresh = async (fresh: TimeRange): Promise<BucketPart[]> => {
+      const isEdge = fresh.startNs === stored.startNs || fresh.endNs === stored.endNs
+      return (isEdge && (await edgeReader?.read(fresh))) || [await readPart({ ...request, range: fresh }, read)]
+    }
+    const join = bucketJoiner(await readAround(subtractRanges([stored], kept), kept, earlier, readFresh))
     // Without a new bucket, the entry keeps its arrays. The copies then die young.
-    const isSame = subtractRanges([range], kept).length === 0 && matches.every((match, group) => match === group)
+    const isSame = subtractRanges([range], kept).length === 0 && hasSameGroups
     for (let group = 0; group < results.length; group++) {
       const joined = join(group)
       if (!isSame) results[group] = joined
       if (joined !== undefined) yield finish(joined)
     }
-    this.#put(key, range, isSame ? { ...known!, sources } : contentOf(ids, sources, results))
+    const content = isSame ? { ...known!, sources } : contentOf(ids, sources, results)
+    this.#put(key, range, { ...content, edges: edgeReader?.edges })
   }
 
   /** Removes the entries that no read has used since the last call. */
@@ -108,8 +127,9 @@ export class ResultCache {
   }
 
   #put(key: string, range: TimeRange, content: Content | null): void {
-    const byteCount =
-      2 * key.length + (content === null ? 0 : content.byteCount + OBJECT_BYTES * content.sources.length)
+    const { byteCount: resultBytes = 0, sources = [], edges = [] } = content ?? {}
+    const edgeBytes = sumBy(edges, ({ rows }) => rows.series.length * (12 + 8 * rows.columns.length))
+    const byteCount = 2 * key.length + resultBytes + OBJECT_BYTES * sources.length + edgeBytes
     const entry: Entry = { range, content, byteCount, round: this.#round }
     this.#cache.replace(key, entry)
   }
@@ -167,23 +187,21 @@ async function readUnmatched(request: AggregateRequest, kept: ByGroup, matches: 
 
 /** Reads the fresh ranges, and returns them with the kept ones in the order of time. */
 async function readAround(
-  request: AggregateRequest,
   fresh: readonly TimeRange[],
   kept: readonly TimeRange[],
   earlier: ByGroup,
-  read: ReadAggregates,
+  readFresh: (range: TimeRange) => Promise<BucketPart[]>,
 ): Promise<BucketPart[]> {
   const parts: BucketPart[] = []
-  for (const range of [...fresh, ...kept].sort((a, b) => (a.startNs < b.startNs ? -1 : 1))) {
-    if (kept.includes(range)) {
-      parts.push({ groups: earlier, range })
-      continue
-    }
-    const groups: GroupAggregates[] = new Array(request.groups.length)
-    for await (const each of await read({ ...request, range })) groups[each.group] = each
-    parts.push({ groups, range: null })
-  }
+  for (const range of [...fresh, ...kept].sort((a, b) => (a.startNs < b.startNs ? -1 : 1)))
+    parts.push(...(kept.includes(range) ? [{ groups: earlier, range }] : await readFresh(range)))
   return parts
+}
+
+async function readPart(part: AggregateRequest, read: ReadAggregates): Promise<BucketPart> {
+  const groups: GroupAggregates[] = new Array(part.groups.length)
+  for await (const each of await read(part)) groups[each.group] = each
+  return { groups, range: null }
 }
 
 /** Counts whole buffers, because a view keeps its buffer alive. */
