@@ -455,7 +455,7 @@ export const OPTIONS = {
     parser: duration({ min: 0, max: 60_000 }),
     default: 2500,
     scope: 'start',
-    text: 'After its start, the server decodes its newest files at full speed for at most this long, and then slowly. It already listens, and queries go first. 0: always slowly.',
+    text: 'After its start, the server decodes its newest files and replays recent panels at full speed for at most this long, and then slowly. It already listens, and queries go first. 0: always slowly.',
   }),
   'data.max-series-per-database': option<number>({
     parser: integer({ min: 0, max: COUNT_MAX }),

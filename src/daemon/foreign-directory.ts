@@ -17,7 +17,7 @@ import {
 
 /** Folders that a first start leaves empty when it is cut off. */
 const OUR_FOLDERS = new Set(['data', 'meta', 'wal'])
-const NOBODYS_NAMES = /^(lost\+found|removal|reserve(\.\d+)?)$/
+const NOBODYS_NAMES = /^(lost\+found|recent-panels\.json|removal|reserve(\.\d+)?)$/
 
 const PROGRAMS: readonly { readonly name: string; readonly files: readonly string[] }[] = [
   { name: 'InfluxDB', files: ['meta/meta.db', 'meta.db', 'influxd.bolt', '_internal', 'data/_internal', '_series'] },

@@ -37,6 +37,7 @@ import type { DemoWriter } from './demo/demo-writer.js'
 import { toEngineOptions } from './engine-options.js'
 import { FaultBoard } from './faults/fault-board.js'
 import { AccessLog } from './http/access-log.js'
+import { JsonEncoder } from './http/encode/json-encoder.js'
 import type { HttpSettings } from './http/http-settings.js'
 import { toHttpSettings } from './http-options.js'
 import type { RunningInput } from './inputs/start-input.js'
@@ -286,7 +287,8 @@ async function serveClients(
     await startInputs(inputs.filter((input) => hasPortOfServer(input, values)))
     services.unbound.delete(starting)
     demoWrites = demo?.writer.keepWriting(url, log)
-    void services.engine.files?.warmUp(values['data.warm-up-max'])
+    const openEncoder = () => new JsonEncoder(1_000_000n, null)
+    void services.engine.files?.warmUp(values['data.warm-up-max'], { limits: http.limits, openEncoder })
     for (const { reload } of renewals) reloads.add(reload)
     activity.events.add('info', 'start', `server ${version} listens on ${servers.map(({ url }) => url).join(' and ')}`)
     log.info('listening', { url, ...(postgresUrl && { postgresUrl }) })

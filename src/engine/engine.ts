@@ -28,6 +28,7 @@ import type { FileEntry } from './registry/file-entry.js'
 import type { RepairStatus } from './repairs/repair-status.js'
 import type { Replica } from './replica/replica.js'
 import type { FluxEngine } from './requests/flux-request.js'
+import type { PanelClient } from './requests/panel-replay.js'
 import type { SqlEngine } from './sql-query/sql.js'
 import type { StoreRefusals } from './state/row-store.js'
 import type { StateGate } from './state/state-gate.js'
@@ -102,8 +103,8 @@ export interface FileStore {
   readonly archivedNs: bigint | null
   /** One page of the change feed. Throws `unsupported` when there is no feed. */
   readChanges(request: ChangesRequest): Promise<ChangesPage>
-  /** Decodes the newest files into the cache at full speed, for at most about this long. Queries go first. Never rejects. */
-  warmUp(durationMs: number): Promise<void>
+  /** Decodes the newest files, and replays recent panels as `client`, at full speed for about this long. Queries go first. Never rejects. */
+  warmUp(durationMs: number, client?: PanelClient): Promise<void>
   scrubProgress(): ScrubProgress
   /** Null without tiering. */
   readonly tier: Tier | null

@@ -175,7 +175,10 @@ export class LocalEngine implements Engine, WritePath {
     this.queryMemory = queryMemory
     this.#housekeeping = housekeeping
     this.#queries = queries
-    this.files = this.rows.refusals === null ? new LocalFiles({ state, changes, flusher, housekeeping, queries }) : null
+    const unlisted = new RunningQueries(monotonicMs, queryMemory, state.holds.queries, guard)
+    const replayStage = () => ({ ...this.#stage({}), agreement: undefined, queries: unlisted })
+    const fileParts = { state, changes, flusher, housekeeping, queries, replayStage }
+    this.files = this.rows.refusals === null ? new LocalFiles(fileParts) : null
     const makeDurable = async (): Promise<void> => {
       await state.wal.syncAcknowledged()
       await agreement?.confirm(state.wal.sharedSequence, 'quorum')
@@ -373,7 +376,7 @@ export class LocalEngine implements Engine, WritePath {
     })
   }
 
-  #stage({ authorizer, isMaintenance }: QueryRequest | FluxRequest): QueryStage {
+  #stage({ authorizer, isMaintenance }: Partial<QueryRequest | FluxRequest>): QueryStage {
     const { options, idleness } = this.#state
     idleness.wake()
     return {
@@ -393,6 +396,7 @@ export class LocalEngine implements Engine, WritePath {
       },
       locks: this.#state.locks,
       shapes: this.#shapes,
+      panels: isMaintenance ? undefined : this.files?.panels,
       randomBytes: options.randomBytes,
       self: { reports: this.observe.reports, indexBytes: () => this.#indexBytes() },
     }

@@ -7,6 +7,9 @@ import type { FileStore } from './engine.js'
 import type { MetadataChanges } from './mutations/metadata-changes.js'
 import type { RunningQueries } from './query/running-queries.js'
 import { type FileEntry, isCold } from './registry/file-entry.js'
+import { type PanelClient, replayPanels } from './requests/panel-replay.js'
+import { RecentPanels } from './requests/recent-panels.js'
+import type { QueryStage } from './requests/run-influxql.js'
 import type { EngineState } from './state/engine-state.js'
 import { touchesAll } from './state/slice-locks.js'
 import { RowDigests } from './upkeep/digests/row-digests.js'
@@ -20,6 +23,7 @@ import { WarmUp } from './upkeep/warm-up.js'
 
 /** A checkpoint has whole slices of repairs, so it waits for the one that is locked. */
 const SLICE_WAIT_MS_MAX = 120_000
+const REPLAY_MS_MAX = 30_000
 
 interface FileParts {
   readonly state: EngineState
@@ -27,21 +31,25 @@ interface FileParts {
   readonly flusher: Flusher
   readonly housekeeping: Housekeeping
   readonly queries: RunningQueries
+  readonly replayStage: () => QueryStage
 }
 
 export class LocalFiles implements FileStore {
   tier: Tiering | null = null
   readonly digests: RowDigests
   readonly log: LogSource
+  readonly panels: RecentPanels
   readonly #parts: FileParts
   readonly #watch: FileWatch
   readonly #warmUp: WarmUp
+  #replaying: Promise<void> | undefined
 
   constructor(parts: FileParts) {
     const { state, flusher, housekeeping, queries } = parts
     const isBusy = (): boolean => flusher.isBusy || housekeeping.merges.running.length > 0 || queries.list().length > 0
     this.#parts = parts
     this.log = logSourceOf(state)
+    this.panels = new RecentPanels(state)
     this.digests = new RowDigests(state, state.options.digestRestMs ?? 0)
     this.#watch = new FileWatch(state, isBusy, () => this.#takeLocalCopies())
     this.#warmUp = new WarmUp(state, () => queries.isBusy)
@@ -67,7 +75,10 @@ export class LocalFiles implements FileStore {
   }
 
   async stop(): Promise<void> {
+    this.#parts.queries.replayEnding.abort(null)
+    await this.#replaying
     for (const part of this.#background) await part?.stop()
+    await this.panels.save()
   }
 
   /** Returns the invariants of the tables that do not hold. */
@@ -129,8 +140,20 @@ export class LocalFiles implements FileStore {
     return readChanges(this.#parts.state, request)
   }
 
-  warmUp(durationMs: number): Promise<void> {
-    return this.#warmUp.hurry(durationMs)
+  async warmUp(durationMs: number, client?: PanelClient): Promise<void> {
+    this.#replaying ??= client && this.#replay(durationMs, client)
+    await Promise.all([this.#warmUp.hurry(durationMs), this.#replaying])
+  }
+
+  async #replay(hurryMs: number, client: PanelClient): Promise<void> {
+    const { state, queries, replayStage } = this.#parts
+    const panels = new Set(await this.panels.take().catch(() => []))
+    if (panels.size === 0) return
+    const signal = queries.replayEnding
+    setTimeout(() => signal.abort(null), REPLAY_MS_MAX).unref()
+    await replayPanels(panels, hurryMs, { ...client, stage: replayStage(), signal, nowMs: state.nowMs })
+    state.options.log.info('replayed recent panels', { panels: panels.size, isCutShort: signal.aborted })
+    this.panels.saveSoon()
   }
 
   scrubProgress(): ScrubProgress {

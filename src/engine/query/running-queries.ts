@@ -57,6 +57,8 @@ export class RunningQueries implements QueryResources {
   readonly memory: MemoryBudget
   readonly starts: QueryStarts | undefined
   readonly turns = new EventLoopTurns()
+  /** Ends the replay of panels. The first client that asks for points aborts it. */
+  readonly replayEnding = new Ending()
   readonly #monotonicMs: () => number
   readonly #holds: Holds
   readonly #guard: MemoryGuard | undefined

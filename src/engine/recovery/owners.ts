@@ -13,7 +13,7 @@ import { dataFolderOf } from '../storage/files/data-folder.js'
 import { directoriesOf } from './wal-place.js'
 
 /** Other names in the directory are not ours, such as `lost+found`. */
-const OUR_NAME = /^(meta|wal|data|damaged|cache|cold|tmp|raft|removal|reserve|from-influxdb)\b/
+const OUR_NAME = /^(meta|wal|data|damaged|cache|cold|tmp|raft|removal|reserve|recent-panels|from-influxdb)\b/
 
 /** When root runs this process, gives what it has created to the owner of the directory. */
 export async function giveToOwner(dataDir: string): Promise<void> {

@@ -87,6 +87,7 @@ export async function admitQuery(demands: QueryDemands, asked: Asked, parts: Adm
   if (demands.readsRows) parts.rows?.checkReadable()
   const readsRows = demands.readsRows ?? demands.hasRead
   if (readsRows) parts.gate?.check(asked.isMaintenance ? 'maintenance' : 'query')
+  if (readsRows && reader !== undefined) queries.replayEnding.abort(null)
   const { maxConcurrentQueries: countMax = 0 } = asked.limits
   if (countMax > 0 && queries.count >= countMax) {
     throw new HyperbyteError('limit-exceeded', `max-concurrent-queries limit exceeded(${queries.count}, ${countMax})`)

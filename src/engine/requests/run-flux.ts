@@ -42,6 +42,7 @@ export async function* runFlux(request: FluxRequest, stage: QueryStage): AsyncGe
     }
     throwIfEnded(ending)
     outcome = 'done'
+    if (!script.mayWrite) stage.panels?.note(request, true, progress.answeredRowCount)
   } catch (error) {
     outcome = 'failed'
     onFailure?.((error as Error).message)

@@ -37,6 +37,7 @@ import { writeCopyBack } from '../repairs/write-back.js'
 import type { Leave, SliceLocks } from '../state/slice-locks.js'
 import { touchesOfStatement } from '../state/touches.js'
 import { type AdmissionParts, type AdmittedQuery, admitQuery, type QueryDemands } from './admit-query.js'
+import type { RecentPanels } from './recent-panels.js'
 
 const STATEMENTS_PER_TURN = 16
 
@@ -52,6 +53,7 @@ export interface QueryStage extends AdmissionParts {
   readonly repairs?: RepairStatements
   readonly explainRollup?: (statement: CreateRollup, context: SelectContext) => Promise<readonly SeriesFrame[]>
   readonly locks?: SliceLocks
+  readonly panels?: RecentPanels | undefined
   /** The clock of the WAL. */
   readonly walTimeNs?: () => bigint
   /** Called just before a statement runs. */
@@ -117,6 +119,7 @@ export async function* runQuery(request: QueryRequest, stage: QueryStage): Async
       }
       return
     }
+    if (onlyReadsPoints(statements)) stage.panels?.note(request, false, query.progress.answeredRowCount)
   } finally {
     query.finish()
   }
@@ -157,6 +160,10 @@ function isChange(statement: Statement): boolean {
 function isCopy(statement: Statement): boolean {
   if (statement.kind === 'repair' || statement.kind === 'create-rollup') return !statement.isPreview
   return isInto(statement) || statement.kind === 'undo-repair'
+}
+
+export function onlyReadsPoints(statements: readonly Statement[]): boolean {
+  return statements.every((statement) => statement.kind === 'select' && !isInto(statement))
 }
 
 function isInto(statement: Statement): boolean {

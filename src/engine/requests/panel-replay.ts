@@ -1,0 +1,72 @@
+/**
+ * The part of the warm-up that runs the recent panels. Whatever their texts say, it changes nothing and reads no cold file. The result
+ * cache notes a panel in the first round, keeps its buckets in the second, and serves the third. Further rounds let V8 optimise the code.
+ */
+
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
+import { HyperbyteError } from '../domain/errors.js'
+import type { Statement } from '../influxql/ast.js'
+import type { Catalog, QueryLimits, QueryRequest } from '../query/catalog.js'
+import { narrowCatalog } from '../query/narrow-catalog.js'
+import { untilEnded } from '../query/pace.js'
+import type { QueryEvent } from '../query/result.js'
+import type { Scanner, ScanRequest } from '../query/scan.js'
+import { FluxRunner, loadFlux } from './flux-runner.js'
+import { moveTimes, type Panel } from './recent-panels.js'
+import { onlyReadsPoints, type QueryStage, runQuery } from './run-influxql.js'
+
+/** What the server does for a client, so that a replay runs the same code. */
+export interface PanelClient {
+  readonly limits: QueryLimits
+  openEncoder(): { encode(event: QueryEvent): Iterable<unknown> }
+}
+
+type Replay = PanelClient & Pick<QueryRequest, 'signal'> & { readonly stage: QueryStage; nowMs(): number }
+
+const DIALECT = { header: true, delimiter: ',', annotations: ['datatype', 'group', 'default'] }
+const READ_ONLY = {
+  checkStatements(statements: readonly Statement[]): void {
+    if (!onlyReadsPoints(statements)) throw new HyperbyteError('forbidden', 'the warm-up only reads')
+  },
+  checkLogin: () => {},
+  mayRead: () => true,
+  mayWrite: () => false,
+}
+
+/** Runs 30 rounds. After `hurryMs`, three are enough, and it rests three quarters of the time. A panel that fails leaves the set. */
+export async function replayPanels(panels: Set<Panel>, hurryMs: number, replay: Replay): Promise<void> {
+  const { stage, signal } = replay
+  const hurryEndMs = stage.queries.nowMs() + hurryMs
+  for (let round = 0; round < (stage.queries.nowMs() < hurryEndMs ? 30 : 3); round++) {
+    for (const panel of panels) {
+      if (signal.aborted) return
+      const startMs = stage.queries.nowMs()
+      await runPanel(panel, replay).catch(() => signal.aborted || panels.delete(panel))
+      const restMs = startMs < hurryEndMs ? 0 : 3 * (stage.queries.nowMs() - startMs)
+      await untilEnded(sleep(restMs, null, { ref: false }), signal).catch(() => {})
+    }
+  }
+}
+
+async function runPanel(panel: Panel, { stage: whole, limits, signal, nowMs, openEncoder }: Replay): Promise<void> {
+  const { isFlux, tag, ...asked } = JSON.parse(moveTimes(panel, nowMs()))
+  const scanner = { value: withoutColdFiles(whole.catalog) }
+  const stage = { ...whole, catalog: narrowCatalog(Object.create(whole.catalog, { scanner }), tag) }
+  const request = { ...asked, params: null, nowNs: BigInt(nowMs()) * 1_000_000n, limits, signal, authorizer: READ_ONLY }
+  const encoder = isFlux ? new (await loadFlux()).CsvEncoder(DIALECT) : openEncoder()
+  for await (const event of isFlux ? new FluxRunner(() => stage).run(request) : runQuery(request, stage)) {
+    if (event.kind === 'statement-end' && event.error !== null) throw new Error(event.error)
+    for (const _ of encoder.encode(event as never)) await nextTurn()
+  }
+}
+
+function withoutColdFiles({ scanner, tableFacts }: Catalog): Scanner {
+  const local = <Request extends ScanRequest>(request: Request): Request => {
+    if (tableFacts(request.table, request.range).coldByteCount === undefined) return request
+    throw new HyperbyteError('unsupported', 'the warm-up reads no cold files')
+  }
+  return {
+    scan: (request, signal) => scanner.scan(local(request), signal),
+    aggregate: (request, signal) => scanner.aggregate(local(request), signal),
+  }
+}
