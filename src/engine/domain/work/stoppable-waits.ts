@@ -2,7 +2,7 @@
 
 export class StoppableWaits {
   #isStopped = false
-  #wake: () => void = () => {}
+  readonly #wakes = new Set<() => void>()
 
   get isStopped(): boolean {
     return this.#isStopped
@@ -11,19 +11,17 @@ export class StoppableWaits {
   /** Returns at once after `stop`. */
   async wait(ms: number): Promise<void> {
     if (this.#isStopped) return
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, ms)
-      timer.unref()
-      this.#wake = () => {
-        clearTimeout(timer)
-        resolve()
-      }
-    })
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const timer = setTimeout(resolve, ms).unref()
+    this.#wakes.add(resolve)
+    await promise
+    clearTimeout(timer)
+    this.#wakes.delete(resolve)
   }
 
-  /** Also ends the current wait. */
+  /** Also ends the current waits. */
   stop(): void {
     this.#isStopped = true
-    this.#wake()
+    for (const wake of this.#wakes) wake()
   }
 }
