@@ -77,8 +77,8 @@ export class LocalFiles implements FileStore {
   async stop(): Promise<void> {
     this.#parts.queries.replayEnding.abort(null)
     await this.#replaying
-    for (const part of this.#background) await part?.stop()
     await this.panels.save()
+    for (const part of this.#background) await part?.stop()
   }
 
   /** Returns the invariants of the tables that do not hold. */

@@ -24,6 +24,7 @@ export interface PanelClient {
 type Replay = PanelClient & Pick<QueryRequest, 'signal'> & { readonly stage: QueryStage; nowMs(): number }
 
 const DIALECT = { header: true, delimiter: ',', annotations: ['datatype', 'group', 'default'] }
+const ROUND_COUNT = { hurried: 30, slow: 3 }
 const READ_ONLY = {
   checkStatements(statements: readonly Statement[]): void {
     if (!onlyReadsPoints(statements)) throw new HyperbyteError('forbidden', 'the warm-up only reads')
@@ -33,11 +34,11 @@ const READ_ONLY = {
   mayWrite: () => false,
 }
 
-/** Runs 30 rounds. After `hurryMs`, three are enough, and it rests three quarters of the time. A panel that fails leaves the set. */
+/** After `hurryMs` it is slow, and rests three quarters of the time. A panel that fails leaves the set. */
 export async function replayPanels(panels: Set<Panel>, hurryMs: number, replay: Replay): Promise<void> {
   const { stage, signal } = replay
   const hurryEndMs = stage.queries.nowMs() + hurryMs
-  for (let round = 0; round < (stage.queries.nowMs() < hurryEndMs ? 30 : 3); round++) {
+  for (let round = 0; round < (stage.queries.nowMs() < hurryEndMs ? ROUND_COUNT.hurried : ROUND_COUNT.slow); round++) {
     for (const panel of panels) {
       if (signal.aborted) return
       const startMs = stage.queries.nowMs()
