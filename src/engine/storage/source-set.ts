@@ -13,7 +13,7 @@ import type { HiddenRows, MemtableTable } from '../memtable/memtable-table.js'
 import type { FileColumn } from '../registry/column-list.js'
 import type { FileEntry } from '../registry/file-entry.js'
 import type { Member } from '../registry/file-members.js'
-import { clipSpan, reachesInto, unionSpans } from './time-span.js'
+import { clipSpan, rangeOfSpan, reachesInto, unionSpans } from './time-span.js'
 
 export interface FileSource {
   readonly kind: 'file'
@@ -76,8 +76,7 @@ export function repeatingSpans(sources: readonly Source[], index: number): TimeS
   const repeated = repeatsOf(source)
   const spans = repeated ? [repeated] : []
   if (late === null) return spans
-  const range = { startNs: late.minNs, endNs: late.maxNs + 1n }
-  const shared = clipToSources(sources.slice(0, index), range)
+  const shared = clipToSources(sources.slice(0, index), rangeOfSpan(late))
   return shared === null ? spans : [...spans, { minNs: shared.startNs, maxNs: shared.endNs - 1n }]
 }
 
@@ -128,10 +127,7 @@ export function estimateRows(sources: readonly Source[], range: TimeRange): numb
 
 /** As `estimateRows`, for the times at which a point may have several rows. */
 export function estimateDirtyRows({ sources, dirtySpans }: SourceSet): number {
-  return dirtySpans.reduce(
-    (sum, { minNs, maxNs }) => sum + estimateRows(sources, { startNs: minNs, endNs: maxNs + 1n }),
-    0,
-  )
+  return dirtySpans.reduce((sum, span) => sum + estimateRows(sources, rangeOfSpan(span)), 0)
 }
 
 /** Returns the smallest range with all rows of the sources inside `range`, or null when there are none. */

@@ -6,6 +6,10 @@ export function spansOverlap(a: TimeSpan, b: TimeSpan): boolean {
   return a.minNs <= b.maxNs && b.minNs <= a.maxNs
 }
 
+export function rangeOfSpan({ minNs, maxNs }: TimeSpan): TimeRange {
+  return { startNs: minNs, endNs: maxNs + 1n }
+}
+
 export function unionSpans(spans: readonly TimeSpan[]): TimeSpan[] {
   const sorted = [...spans].sort((a, b) => (a.minNs < b.minNs ? -1 : a.minNs > b.minNs ? 1 : 0))
   const union: TimeSpan[] = []

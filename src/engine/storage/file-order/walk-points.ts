@@ -1,6 +1,7 @@
 /**
  * Reads the points of a request in file order: each one once, and only if it meets its condition. Outside the dirty spans, each row is a
- * point. The rows inside them are collected and sorted first, so that the newest value of each field wins before the condition sees it.
+ * point, and so it is inside them for a series without a late row. The other rows are collected and sorted first, so that the newest value
+ * of each field wins before the condition sees it.
  */
 
 import { halvesOf } from '../../domain/columns/halves-of.js'
@@ -19,7 +20,8 @@ import { lookUpIn, RowMasker } from '../blocks/mask-rows.js'
 import { sliceOf } from '../blocks/row-slice.js'
 import { startsOfPoints, takeNewest } from '../blocks/series-segment.js'
 import type { FileOrderPlan } from '../plan/plan-read.js'
-import { estimateRows, isRanked, type SourceSet } from '../source-set.js'
+import { estimateRows, isRanked, repeatingSpans, type SourceSet } from '../source-set.js'
+import { rangeOfSpan } from '../time-span.js'
 import { collectedBytes, collectInSpans, openRoom } from './collect-rows.js'
 import { dropUnmasked, type Piece, type Walk, type WalkContext, walkSources } from './walk-sources.js'
 import { type GroupRange, WantedSeries } from './wanted-series.js'
@@ -51,9 +53,7 @@ export class PointWalker {
   /** Returns the points of these groups, in no order unless the plan asks for it. */
   async *walk({ first, end }: GroupRange, range: TimeRange): AsyncGenerator<Piece> {
     const [groups, { fields }] = [this.#request.groups.slice(first, end), this.#request]
-    const spans = this.#set.dirtySpans.map(({ minNs, maxNs }) =>
-      intersection(range, { startNs: minNs, endNs: maxNs + 1n }),
-    )
+    const spans = this.#set.dirtySpans.map((span) => intersection(range, rangeOfSpan(span)))
     const skipped = this.#plan.isSorted ? [range] : coarsenRanges(rangeSetOf(spans), DIRTY_RANGES_MAX)
     const [filter, masker] = [this.#plan.filter ?? null, new RowMasker(fields)]
     const walk = {
@@ -69,7 +69,10 @@ export class PointWalker {
       masker,
     }
     const isAllDirty = skipped.some(({ startNs, endNs }) => startNs <= range.startNs && endNs >= range.endNs)
-    const walks = skipped.map((dirty) => this.#walkDirty({ ...walk, range: dirty }))
+    const walks = skipped.map((dirty) => {
+      const part = { ...walk, range: dirty, skipped: [] }
+      return this.#plan.isSorted ? this.#walkSorted(part, null) : this.#walkDirty(part)
+    })
     for (const pieces of isAllDirty ? walks : [walkSources(this.#context, this.#set.sources, walk), ...walks]) {
       for await (const piece of pieces) {
         if (this.#plan.filter === undefined) await finishWith(this.#dropFailing(piece), this.#context.pause)
@@ -80,14 +83,31 @@ export class PointWalker {
 
   async *#walkDirty(walk: Walk): AsyncGenerator<Piece> {
     const { sources } = this.#set
+    const isLate = new Uint8Array(this.#context.seriesTable.capacity)
+    for (const [i, source] of sources.entries()) {
+      for (const span of repeatingSpans(sources, i)) {
+        const ofSpan = { ...walk, fields: [], filter: null, range: intersection(walk.range, rangeOfSpan(span)) }
+        for await (const { series } of walkSources(this.#context, [source], ofSpan)) markSeries(isLate, series)
+      }
+    }
+    const lateCount = isLate.reduce((sum, flag) => sum + flag, 0)
+    if (lateCount < walk.seriesCount) yield* keepSeries(walkSources(this.#context, sources, walk), isLate, 0)
+    if (lateCount > 0) yield* this.#walkSorted(walk, isLate, lateCount)
+  }
+
+  /** Returns the points by series and time. With `isWanted`, only those of the marked series. */
+  async *#walkSorted(walk: Walk, isWanted: Uint8Array | null, seriesCount = walk.seriesCount): AsyncGenerator<Piece> {
+    const { sources } = this.#set
     const { pause, tableSeriesCount } = this.#context
     const { wanted, masker } = walk
     const hasStamps = isRanked(this.#set)
     const fields = hasStamps ? [...walk.fields, STAMP_FIELD] : walk.fields
-    const walkSpan = (range: TimeRange) =>
-      walkSources(this.#context, sources, { ...walk, fields, range, skipped: [], filter: null })
+    const walkSpan = (range: TimeRange) => {
+      const pieces = walkSources(this.#context, sources, { ...walk, fields, range, filter: null })
+      return isWanted === null ? pieces : keepSeries(pieces, isWanted, 1)
+    }
     const room = openRoom(this.#memory, this.#plan, pause)
-    const rowCount = estimateRows(sources, walk.range) * Math.min(1, walk.seriesCount / tableSeriesCount)
+    const rowCount = estimateRows(sources, walk.range) * Math.min(1, seriesCount / tableSeriesCount)
     const cutting = { firstShare: room.byteCountMax / (rowCount * collectedBytes(fields.length)), isDescending: false }
     try {
       for await (const rows of collectInSpans(walk.range, cutting, { walk: walkSpan, fields }, room)) {
@@ -128,4 +148,20 @@ export class PointWalker {
     }
     for (const row of yield* findPassing(positions.length, fails)) piece.series[row] = -1
   }
+}
+
+function markSeries(flags: Uint8Array, series: Int32Array): void {
+  for (let row = 0; row < series.length; row++) if (series[row] >= 0) flags[series[row]] = 1
+}
+
+/** Lets only the rows count whose series have this flag. */
+async function* keepSeries(pieces: AsyncIterable<Piece>, flags: Uint8Array, flag: 0 | 1): AsyncGenerator<Piece> {
+  for await (const piece of pieces) {
+    dropSeries(piece.series, flags, 1 - flag)
+    yield piece
+  }
+}
+
+function dropSeries(series: Int32Array, flags: Uint8Array, flag: number): void {
+  for (let row = 0; row < series.length; row++) if (series[row] >= 0 && flags[series[row]] === flag) series[row] = -1
 }

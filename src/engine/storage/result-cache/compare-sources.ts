@@ -10,6 +10,7 @@ import type { MemtableChunk } from '../../memtable/memtable-table.js'
 import { bucketAt, type Window } from '../../query/operators/window.js'
 import { identityOf } from '../identity-of.js'
 import { type MemtableSource, type Source, spanOf } from '../source-set.js'
+import { rangeOfSpan } from '../time-span.js'
 
 /** What decides the rows of a source. It keeps neither the file nor the memtable alive. */
 export interface SeenSource {
@@ -50,7 +51,7 @@ export function* compareSources(
   for (const source of now) {
     const seen = seeSource(source)
     const earlier = unmatched.get(seen.identity)
-    const own = rangeOf(seen.span)
+    const own = rangeOfSpan(seen.span)
     unmatched.delete(seen.identity)
     if (!intersects(own, range)) continue
     for (const each of differentDeletes(earlier?.deletes ?? [], seen.deletes))
@@ -60,7 +61,7 @@ export function* compareSources(
       for (const each of buckets ?? [own]) changed.push(each)
     } else if (earlier === undefined) changed.push(own)
   }
-  for (const { span } of unmatched.values()) changed.push(rangeOf(span))
+  for (const { span } of unmatched.values()) changed.push(rangeOfSpan(span))
   return changed
 }
 
@@ -84,10 +85,6 @@ export function findNewRows(before: readonly SeenSource[], now: readonly Source[
     if (source.kind === 'memtable') added.push({ source, from: earlier?.rowCount ?? 0 })
   }
   return unmatched.size === 0 ? added : null
-}
-
-function rangeOf({ minNs, maxNs }: TimeSpan): TimeRange {
-  return { startNs: minNs, endNs: maxNs + 1n }
 }
 
 /** The symmetric difference. */
