@@ -71,7 +71,7 @@ export const TYPED_LOADS: Record<string, ReadLoad> = {
     lineOf(row) {
       const pod = 1000 * Math.floor(row / 8000) + (row % 1000)
       return lineOf(
-        `host=h${pod % 7000},pod=${pod},site=s${pod % 12}`,
+        `host=h${pod % 7000},replica=${Math.floor(pod / 7000)},site=s${pod % 12}`,
         row,
         120_000 * Math.floor(row / 1000) + (row % 1000),
       )

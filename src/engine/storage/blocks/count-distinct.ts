@@ -14,6 +14,8 @@ const VALUES_PER_STEP = 8 * PIECE_ROWS
 const SEED = randomInt(2 ** 31)
 /** Strings that rows share are found without encoding them again, as long as they are few. */
 const KNOWN_TEXTS_MAX = 4096
+const BATCH_ROWS = 256
+const HASHES = new Int32Array(BATCH_ROWS)
 
 /** Counts with a hash table that has the index of each value's first occurrence. It grows, because most columns have few values. */
 export function* countDistinct(values: Float64Array | BigInt64Array | BigUint64Array): Steps<number> {
@@ -56,68 +58,109 @@ function mix(hash: number, word: number): number {
 
 /** Dictionary encoding: equal strings get the same number. */
 export class TextNumbers {
-  /** `| hash | end of the string in #bytes |` for each number from 1 on. */
-  #entries = new Uint32Array(64)
+  /** For each number, the end of its string in `#bytes`. */
+  #ends = new Uint32Array(64)
   #count = 0
   #bytes = new Uint8Array(1024)
-  /** Numbers, or 0. */
-  #slots = new Int32Array(64)
+  /** `| hash | number, or 0 |`. The first bits of a hash choose its slot. */
+  #slots = new Int32Array(128)
   readonly #known = new Map<string, number>()
 
   get byteCount(): number {
-    return this.#entries.byteLength + this.#bytes.length + this.#slots.byteLength
+    return this.#ends.byteLength + this.#bytes.length + this.#slots.byteLength
   }
 
   /** Returns the numbers of the rows `[from, to)`. It skips those without a bit in the mask, which counts from `from`. */
   encode({ values, validity }: BlockColumn, from: number, to: number, mask: Uint32Array | null): BlockColumn {
     const numbers = new Int32Array(to - from)
-    for (let row = from; row < to; row++) {
-      if (!isValid(validity, row) || !isValid(mask, row - from)) continue
-      numbers[row - from] =
-        values instanceof PackedTexts
-          ? this.#numberOf(values.bytes, values.bounds[2 * row], values.bounds[2 * row + 1])
-          : (this.#known.get(values[row] as string) ?? this.#numberOfText(values[row] as string))
-    }
+    const counted = { from, validity, mask }
+    if (!(values instanceof PackedTexts)) this.#encodeStrings(values as readonly string[], counted, numbers)
+    else for (let at = 0; at < numbers.length; at += BATCH_ROWS) this.#encodeBatch(values, counted, numbers, at)
     return { type: 'integer', values: numbers, validity: sliceValidity(validity, from, to) }
+  }
+
+  #encodeStrings(values: readonly string[], { from, validity, mask }: Counted, numbers: Int32Array): void {
+    for (let i = 0; i < numbers.length; i++) {
+      if (isValid(validity, from + i) && isValid(mask, i))
+        numbers[i] = this.#known.get(values[from + i]) ?? this.#numberOfText(values[from + i])
+    }
   }
 
   #numberOfText(text: string): number {
     const bytes = Buffer.from(text)
-    const number = this.#numberOf(bytes, 0, bytes.length)
+    const number = this.#numberOf(hashOf(bytes, 0, bytes.length), bytes, 0, bytes.length)
     if (this.#known.size < KNOWN_TEXTS_MAX) this.#known.set(text, number)
     return number
   }
 
-  #numberOf(source: Uint8Array, start: number, end: number): number {
-    let hash = SEED
-    for (let at = start; at < end; at++) hash = mix(hash, source[at])
-    hash >>>= 0
-    const [slots, entries] = [this.#slots, this.#entries]
-    for (let slot = hash >>> Math.clz32(slots.length - 1); ; slot = (slot + 1) & (slots.length - 1)) {
-      const number = slots[slot]
+  /** Group prefetching: a loop that only reads the slots of a batch lets their cache misses overlap. */
+  #encodeBatch(
+    { bytes, bounds }: PackedTexts,
+    { from, validity, mask }: Counted,
+    numbers: Int32Array,
+    at: number,
+  ): void {
+    const [end, slots, shift] = [Math.min(numbers.length, at + BATCH_ROWS), this.#slots, shiftOf(this.#slots)]
+    for (let i = at; i < end; i++) HASHES[i - at] = hashOf(bytes, bounds[2 * (from + i)], bounds[2 * (from + i) + 1])
+    for (let i = at; i < end; i++) numbers[i] = slots[2 * (HASHES[i - at] >>> shift) + 1]
+    for (let i = at, row = from + at; i < end; i++, row++) {
+      const counts = isValid(validity, row) && isValid(mask, i)
+      numbers[i] = counts ? this.#numberOf(HASHES[i - at], bytes, bounds[2 * row], bounds[2 * row + 1]) : 0
+    }
+  }
+
+  #numberOf(hash: number, source: Uint8Array, start: number, end: number): number {
+    const [slots, ends] = [this.#slots, this.#ends]
+    for (let slot = 2 * (hash >>> shiftOf(slots)); ; slot = (slot + 2) & (slots.length - 1)) {
+      const number = slots[slot + 1]
       if (number === 0) return this.#add(slot, hash, source, start, end)
-      if (entries[2 * number] !== hash || entries[2 * number + 1] - entries[2 * number - 1] !== end - start) continue
-      let [at, own] = [start, entries[2 * number - 1]]
+      if (slots[slot] !== hash || ends[number] - ends[number - 1] !== end - start) continue
+      let [at, own] = [start, ends[number - 1]]
       while (at < end && source[at] === this.#bytes[own++]) at++
       if (at === end) return number
     }
   }
 
   #add(slot: number, hash: number, source: Uint8Array, start: number, end: number): number {
-    const number = (this.#slots[slot] = ++this.#count)
-    const entries = (this.#entries = withRoom(this.#entries, 2 * number + 2))
-    let own = entries[2 * number - 1]
+    const number = ++this.#count
+    const ends = (this.#ends = withRoom(this.#ends, number + 1))
+    let own = ends[number - 1]
     const bytes = (this.#bytes = withRoom(this.#bytes, own + end - start))
     for (let at = start; at < end; at++) bytes[own++] = source[at]
-    entries[2 * number] = hash
-    entries[2 * number + 1] = own
-    if (2 * number < this.#slots.length) return number
-    const slots = (this.#slots = new Int32Array(4 * this.#slots.length))
-    for (let each = 1; each <= number; each++) {
-      let free = entries[2 * each] >>> Math.clz32(slots.length - 1)
-      while (slots[free] !== 0) free = (free + 1) & (slots.length - 1)
-      slots[free] = each
-    }
+    ends[number] = own
+    this.#slots[slot] = hash
+    this.#slots[slot + 1] = number
+    if (3 * number >= this.#slots.length) this.#slots = grown(this.#slots)
     return number
   }
+}
+
+/** The rows from `from` on that have a bit in both bitmaps. */
+interface Counted {
+  readonly from: number
+  readonly validity: Uint32Array | null
+  readonly mask: Uint32Array | null
+}
+
+function hashOf(bytes: Uint8Array, start: number, end: number): number {
+  let hash = SEED
+  for (let at = start; at < end; at++) hash = mix(hash, bytes[at])
+  return hash
+}
+
+function shiftOf(slots: Int32Array): number {
+  return Math.clz32(slots.length / 2 - 1)
+}
+
+/** The slots are nearly sorted by hash, so this reads and writes memory in order. */
+function grown(known: Int32Array): Int32Array<ArrayBuffer> {
+  const slots = new Int32Array(2 * known.length)
+  for (let at = 0, shift = shiftOf(slots); at < known.length; at += 2) {
+    if (known[at + 1] === 0) continue
+    let free = 2 * (known[at] >>> shift)
+    while (slots[free + 1] !== 0) free = (free + 2) & (slots.length - 1)
+    slots[free] = known[at]
+    slots[free + 1] = known[at + 1]
+  }
+  return slots
 }

@@ -70,7 +70,7 @@ export class GatheredValues {
 
   /** Ends the first open group, and returns a column for each call. `counts` has the number of values in each of its buckets. */
   *take(calls: readonly AggregateCall[], counts: BigInt64Array): Steps<Column[]> {
-    const sorted = this.#end > 0 ? yield* this.#sortByBucket() : this.#sorted
+    const sorted = this.#end > 0 ? yield* this.#sortByBucket(calls) : this.#sorted
     const columns = calls.map((call) => {
       const type = reducedType(call.function, this.#type) as NumberType
       return {
@@ -97,7 +97,7 @@ export class GatheredValues {
     return columns as Column[]
   }
 
-  *#sortByBucket(): Steps<Numbers> {
+  *#sortByBucket(calls: readonly AggregateCall[]): Steps<Numbers> {
     const [entries, end, step] = [this.#entries, this.#end, ENTRY_WORDS * VALUES_PER_STEP]
     this.#end = 0
     const places = new Int32Array(this.#bucketCount + 1)
@@ -112,7 +112,8 @@ export class GatheredValues {
       placeEntries(entries, at, Math.min(end, at + step), places, halves)
       if (end > step) yield null
     }
-    return this.#type !== 'float' && areExactFloats(halves, this.#type === 'integer' ? -(2 ** 21) : 0)
+    const selects = calls.some((call) => call.function !== 'count-distinct')
+    return selects && this.#type !== 'float' && areExactFloats(halves, this.#type === 'integer' ? -(2 ** 21) : 0)
       ? toFloatsInPlace(halves)
       : sorted
   }
