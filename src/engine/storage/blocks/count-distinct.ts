@@ -14,6 +14,7 @@ const VALUES_PER_STEP = 8 * PIECE_ROWS
 const SEED = randomInt(2 ** 31)
 /** Strings that rows share are found without encoding them again, as long as they are few. */
 const KNOWN_TEXTS_MAX = 4096
+const UTF8 = new TextEncoder()
 const BATCH_ROWS = 256
 const HASHES = new Int32Array(BATCH_ROWS)
 
@@ -65,9 +66,14 @@ export class TextNumbers {
   /** `| hash | number, or 0 |`. The first bits of a hash choose its slot. */
   #slots = new Int32Array(128)
   readonly #known = new Map<string, number>()
+  #textBytes = new Uint8Array(256)
+  /** For each number, the last call of `countDistinct` that has seen it. */
+  #seenIn = new Uint32Array(0)
+  #callCount = 0
 
   get byteCount(): number {
-    return this.#ends.byteLength + this.#bytes.length + this.#slots.byteLength
+    // `#seenIn` grows to the size of `#ends`.
+    return 2 * this.#ends.byteLength + this.#bytes.length + this.#slots.byteLength
   }
 
   /** Returns the numbers of the rows `[from, to)`. It skips those without a bit in the mask, which counts from `from`. */
@@ -79,6 +85,18 @@ export class TextNumbers {
     return { type: 'integer', values: numbers, validity: sliceValidity(validity, from, to) }
   }
 
+  /** Its numbers are dense, so they need no second hash table. */
+  *countDistinct(numbers: BigInt64Array): Steps<number> {
+    const [seenIn, halves] = [(this.#seenIn = withRoom(this.#seenIn, this.#count + 1)), halvesOf(numbers)]
+    const call = ++this.#callCount
+    let count = 0
+    for (let at = 0; at < halves.length; at += 2 * VALUES_PER_STEP) {
+      if (at > 0) yield null
+      count += markNumbers(seenIn, halves.subarray(at, at + 2 * VALUES_PER_STEP), call)
+    }
+    return count
+  }
+
   #encodeStrings(values: readonly string[], { from, validity, mask }: Counted, numbers: Int32Array): void {
     for (let i = 0; i < numbers.length; i++) {
       if (isValid(validity, from + i) && isValid(mask, i))
@@ -87,8 +105,9 @@ export class TextNumbers {
   }
 
   #numberOfText(text: string): number {
-    const bytes = Buffer.from(text)
-    const number = this.#numberOf(hashOf(bytes, 0, bytes.length), bytes, 0, bytes.length)
+    const bytes = (this.#textBytes = withRoom(this.#textBytes, 3 * text.length))
+    const { written } = UTF8.encodeInto(text, bytes)
+    const number = this.#numberOf(hashOf(bytes, 0, written), bytes, 0, written)
     if (this.#known.size < KNOWN_TEXTS_MAX) this.#known.set(text, number)
     return number
   }
@@ -140,6 +159,16 @@ interface Counted {
   readonly from: number
   readonly validity: Uint32Array | null
   readonly mask: Uint32Array | null
+}
+
+/** Returns how many of the numbers did not have the mark yet. */
+function markNumbers(marks: Uint32Array, halves: Int32Array, mark: number): number {
+  let count = 0
+  for (let at = 0; at < halves.length; at += 2) {
+    if (marks[halves[at]] !== mark) count++
+    marks[halves[at]] = mark
+  }
+  return count
 }
 
 function hashOf(bytes: Uint8Array, start: number, end: number): number {

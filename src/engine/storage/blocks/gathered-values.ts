@@ -15,7 +15,7 @@ import { reducedType } from '../../query/operators/reduce.js'
 import { percentileRank } from '../../query/operators/reducers/collecting-reducers.js'
 import { meanOfMiddles } from '../../query/operators/reducers/deviation-reducers.js'
 import type { AggregateCall, GroupAggregates, PushableFunction } from '../../query/scan.js'
-import { countDistinct } from './count-distinct.js'
+import { countDistinct, type TextNumbers } from './count-distinct.js'
 
 export const GATHERED_FUNCTIONS: readonly PushableFunction[] = ['median', 'percentile', 'count-distinct']
 
@@ -68,8 +68,8 @@ export class GatheredValues {
     this.#end = end
   }
 
-  /** Ends the first open group, and returns a column for each call. `counts` has the number of values in each of its buckets. */
-  *take(calls: readonly AggregateCall[], counts: BigInt64Array): Steps<Column[]> {
+  /** Ends the first open group, and returns a column for each call. `counts` has the number of values in each of its buckets. Of strings, the values are the numbers of `texts`. */
+  *take(calls: readonly AggregateCall[], counts: BigInt64Array, texts: TextNumbers | null): Steps<Column[]> {
     const sorted = this.#end > 0 ? yield* this.#sortByBucket(calls) : this.#sorted
     const columns = calls.map((call) => {
       const type = reducedType(call.function, this.#type) as NumberType
@@ -84,7 +84,7 @@ export class GatheredValues {
       const values = sorted.subarray(from, (from += Number(counts[row])))
       if (values.length === 0) continue
       for (let call = 0; call < calls.length; call++) {
-        const result = yield* compute(calls[call], values)
+        const result = yield* texts?.countDistinct(values as BigInt64Array) ?? compute(calls[call], values)
         if (result === null) continue
         columns[call].values[row] = columns[call].type === 'float' ? result : BigInt(result)
         setValid(columns[call].validity, row)

@@ -162,7 +162,11 @@ export class GroupFolder {
       [values[call], times[call]] = texts.take(firstCell, firstCell + this.#bucketCount, values[call])
     for (const gathered of this.#gathered) {
       const calls = gathered.calls.map((call) => this.#request.calls[call])
-      const columns = yield* gathered.values.take(calls, values[gathered.calls[0]].values as BigInt64Array)
+      const columns = yield* gathered.values.take(
+        calls,
+        values[gathered.calls[0]].values as BigInt64Array,
+        gathered.numbers,
+      )
       for (const [i, call] of gathered.calls.entries()) values[call] = columns[i]
     }
     return withoutEmptyBuckets({ ...folded, values, times: this.#request.needsTimes ? times : folded.times })

@@ -6,6 +6,7 @@
 
 import { type Column, isValid, setValid, validityWordCount } from '../../domain/columns/column.js'
 import { compileRegex } from '../../domain/compile-regex.js'
+import { isStepOver } from '../../domain/work/step-meter.js'
 import type { Steps } from '../../domain/work/steps.js'
 import type { Expr } from '../../influxql/ast.js'
 import { KERNEL_START, kernel, kernelWords, placeAfter, placeValues } from '../../kernel/kernel.js'
@@ -44,7 +45,9 @@ export class RowMasker {
     if ('field' in condition) return compare(condition, slice, this.#fields[condition.field])
     if ('expr' in condition) {
       const passes = compileRowCondition(condition.expr, lookUpIn(slice, this.#fields), 'missing')
-      return yield* maskPassing(slice, passes)
+      const mask = new Uint32Array(validityWordCount(slice.to - slice.from))
+      for (const row of yield* findPassing(slice.to - slice.from, passes)) setValid(mask, row)
+      return mask
     }
     const mask = yield* this.#mask(condition.operands[0], slice)
     for (const operand of condition.operands.slice(1)) {
@@ -97,19 +100,25 @@ function compareTexts({ op, field, text }: TextComparison, { columns, from, to }
 }
 
 /** Most columns have few distinct strings, so it remembers the outcomes of the first ones. */
-function matchTexts({ op, field, text: source }: TextComparison, slice: RowSlice): Steps<Uint32Array> {
-  const [column, regex, known] = [slice.columns[field], compileRegex(source), new Map<string, boolean>()]
-  return maskPassing(slice, (row) => {
-    if (column?.type !== 'string' || !isValid(column.validity, slice.from + row)) return false
-    const text = column.values.at(slice.from + row) as string
-    if (known.size === KNOWN_TEXTS_MAX) return regex.test(text) === (op === '=~')
-    return (known.get(text) ?? known.set(text, regex.test(text)).get(text)) === (op === '=~')
-  })
-}
-
-function* maskPassing({ from, to }: RowSlice, passes: (row: number) => boolean): Steps<Uint32Array> {
-  const mask = new Uint32Array(validityWordCount(to - from))
-  for (const row of yield* findPassing(to - from, passes)) setValid(mask, row)
+function* matchTexts({ op, field, text: source }: TextComparison, { columns, from, to }: RowSlice): Steps<Uint32Array> {
+  const [mask, column] = [new Uint32Array(validityWordCount(to - from)), columns[field]]
+  if (column?.type !== 'string') return mask
+  const [{ values, validity }, regex, known] = [column, compileRegex(source), new Map<string, number>()]
+  /** Returns the first row of the next step. */
+  const matchFrom = (first: number): number => {
+    for (let row = first; row < to; row++) {
+      if (!isValid(validity, row)) continue
+      const text = values instanceof PackedTexts ? values.at(row) : (values[row] as string)
+      const outcome = known.size < KNOWN_TEXTS_MAX ? known.get(text) : undefined
+      const bit = outcome ?? Number(regex.test(text) === (op === '=~'))
+      mask[(row - from) >>> 5] |= bit << (row - from)
+      if (outcome !== undefined) continue
+      if (known.size < KNOWN_TEXTS_MAX) known.set(text, bit)
+      if (isStepOver()) return row + 1
+    }
+    return to
+  }
+  for (let row = from; row < to; yield null) row = matchFrom(row)
   return mask
 }
 
