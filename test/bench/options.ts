@@ -165,6 +165,7 @@ HYPERBYTE_INFLUXD1, HYPERBYTE_INFLUXD2 and HYPERBYTE_VICTORIA_METRICS name the p
   --peers NAME[,NAME]  peers of open-dashboard: ${PEERS.join(', ')}, or none (both)
   --language NAME      language of open-dashboard: ${LANGUAGES.join(', ')} (both)
   --gzip MODE          compression of the answers in open-dashboard: ${GZIP_MODES.join(', ')} (both)
+  --refresh-seconds N  time between the timed refreshes of open-dashboard (0.4)
   --hours N            hours in tsbs, a row each ten seconds (12)
   --quick              100 hosts, 2 hours, --scale 0.1, and shorter times
   --rounds N           fresh data folders per server (1)
@@ -213,6 +214,7 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
       peers: { type: 'string', multiple: true },
       language: { type: 'string', multiple: true },
       gzip: { type: 'string', multiple: true },
+      'refresh-seconds': { type: 'string', default: '0.4' },
       hours: { type: 'string' },
       quick: { type: 'boolean', default: false },
       rounds: { type: 'string', default: '1' },
@@ -245,6 +247,7 @@ export function parseOptions(args: string[]): BenchOptions | undefined {
     peers: values.peers?.includes('none') ? [] : (parseNames('peers', values.peers, PEERS) ?? PEERS),
     languages: parseNames('language', values.language, LANGUAGES) ?? LANGUAGES,
     gzipModes: (parseNames('gzip', values.gzip, GZIP_MODES) ?? GZIP_MODES).map((mode) => mode === 'on'),
+    refreshSeconds: parsePositive('refresh-seconds', values['refresh-seconds']),
     parts: new Set(parseNames('only', values.only, PARTS) ?? DEFAULT_PARTS),
     dimensions: parseNames('dimension', values.dimension, DIMENSION_NAMES) ?? DIMENSION_NAMES,
     setups: parseNames('setup', values.setup, SETUPS) ?? ['single'],

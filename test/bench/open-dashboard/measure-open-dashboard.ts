@@ -3,6 +3,7 @@
  * A contender is a server with one of its languages. The contenders take turns, and their answers must have the same size.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { mean } from 'es-toolkit'
 import type { BenchServer } from '../bench-server.js'
 import { DAY_S, HOUR_S } from '../loads/load.js'
 import type { ServerKind } from '../server-kinds.js'
@@ -18,10 +19,12 @@ export type DashboardOptions = {
   /** The languages of the servers that speak InfluxQL. */
   languages: readonly Language[]
   gzipModes: readonly boolean[]
+  /** The least time between two timed refreshes of a panel. */
+  refreshSeconds: number
 }
 
-/** Lists are in the order of the contenders. Times are medians. */
-export type PanelTimes = { panel: string; ms: number[]; sizes: AnswerSize[] }
+/** Lists are in the order of the contenders. `ms` has medians. A mean also shows the rare refresh that renews a cache. */
+export type PanelTimes = { panel: string; ms: number[]; meanMs: number[]; sizes: AnswerSize[] }
 export type ContenderName = { server: string; language: Language }
 export type DashboardRun = {
   isGzipped: boolean
@@ -51,6 +54,8 @@ const ROUND_MS_MIN = 400
 const CONTENDER_MS_MAX = 4000
 const WARM_UP_MS = 2500
 const VIEWER_COUNT = 4
+/** The requests that a viewer has open at once. */
+const VIEWER_REQUESTS_MAX = 3
 const VIEWER_PERIOD_MS = 1000
 
 export async function measureOpenDashboard(
@@ -67,14 +72,14 @@ export async function measureOpenDashboard(
     announce(`the dashboard ${isGzipped ? 'with' : 'without'} gzip`)
     const contenders = contendersOf(live.servers, languages, isGzipped)
     if (runIndex === 0) for (const contender of contenders) await warmUp(contender, panels, fleet)
-    const run = await measureRun(contenders, panels, fleet, runIndex)
+    const run = await measureRun(contenders, panels, options, runIndex)
     result.runs.push(run)
     result.differences.push(...findDifferences(contenders, run.refreshed))
   }
   if (languages.includes('flux') && shapes.length > 0) {
     announce('a table for each window')
     const contenders = contendersOf(live.servers, languages, false).filter(({ language }) => language !== 'metricsql')
-    const times = await timeRefreshes(contenders, shapes, fleet)
+    const times = await timeRefreshes(contenders, shapes, fleet, ROUND_MS_MIN)
     result.shapes = { contenders: contenders.map(nameOf), times }
     result.differences.push(...findDifferences(contenders, times))
   }
@@ -106,13 +111,14 @@ async function warmUp(contender: Contender, panels: Panel[], fleet: Fleet): Prom
   viewer.close()
 }
 
-async function measureRun(contenders: Contender[], panels: Panel[], fleet: Fleet, runIndex: number) {
+async function measureRun(contenders: Contender[], panels: Panel[], options: DashboardOptions, runIndex: number) {
+  const { fleet, refreshSeconds } = options
   // Each run and each language has steps of its own, because they share the server's cache. The steps lie around the usual one.
   const unseenView: ViewOf = (panel, { language }, round) => {
     const distance = 1 + 4 * Math.floor(round / 2) + 2 * runIndex + (language === 'flux' ? 1 : 0)
     return viewOf(panel, fleet, round % 2 === 0 ? distance : -distance)
   }
-  const refreshed = await timeRefreshes(contenders, panels, fleet)
+  const refreshed = await timeRefreshes(contenders, panels, fleet, 1000 * refreshSeconds)
   const run: DashboardRun = {
     isGzipped: contenders[0]!.isGzipped,
     contenders: contenders.map(nameOf),
@@ -125,7 +131,7 @@ async function measureRun(contenders: Contender[], panels: Panel[], fleet: Fleet
     run.cpuMs.push(await measureViewers(contender, panels, fleet))
     run.rssBytes.push(contender.server.usage().rssBytes)
   }
-  run.unseen = await timeRounds(contenders, panels, UNSEEN_ROUND_COUNT, unseenView)
+  run.unseen = await timeRounds(contenders, panels, { count: UNSEEN_ROUND_COUNT, msMin: ROUND_MS_MIN }, unseenView)
   return run
 }
 
@@ -137,7 +143,12 @@ function viewOf(panel: Panel, fleet: Fleet, variant = 0): View {
   return { startMs: endMs - 1000 * rangeS, endMs, stepS: (panel.stepS ?? 0) + variant, host }
 }
 
-async function timeRefreshes(contenders: Contender[], panels: Panel[], fleet: Fleet): Promise<PanelTimes[]> {
+async function timeRefreshes(
+  contenders: Contender[],
+  panels: Panel[],
+  fleet: Fleet,
+  msMin: number,
+): Promise<PanelTimes[]> {
   const view: ViewOf = (panel) => viewOf(panel, fleet)
   for (const contender of contenders.filter(({ server }) => server.kind.hasResultCache)) {
     const viewer = new Viewer(contender)
@@ -145,19 +156,24 @@ async function timeRefreshes(contenders: Contender[], panels: Panel[], fleet: Fl
       for (const panel of panels) await viewer.time(panel, view(panel, contender, round))
     viewer.close()
   }
-  return timeRounds(contenders, panels, REFRESH_ROUND_COUNT, view)
+  return timeRounds(contenders, panels, { count: REFRESH_ROUND_COUNT, msMin }, view)
 }
 
 /** Asks for one panel at a time. The sizes are those of the first round. */
-async function timeRounds(contenders: Contender[], panels: Panel[], roundCount: number, view: ViewOf) {
+async function timeRounds(
+  contenders: Contender[],
+  panels: Panel[],
+  rounds: { count: number; msMin: number },
+  view: ViewOf,
+) {
   const turns = contenders.map((contender) => ({
     contender,
     viewer: new Viewer(contender),
     samples: panels.map((): number[] => []),
     sizes: [] as AnswerSize[],
   }))
-  for (let round = 0; round < roundCount; round++) {
-    const pause = sleep(ROUND_MS_MIN)
+  for (let round = 0; round < rounds.count; round++) {
+    const pause = sleep(rounds.msMin)
     for (const { contender, viewer, samples, sizes } of round % 2 === 0 ? turns : turns.toReversed()) {
       if (samples.flat().reduce((sum, ms) => sum + ms, 0) > CONTENDER_MS_MAX) continue
       for (const [i, panel] of panels.entries()) {
@@ -178,12 +194,13 @@ async function timeRounds(contenders: Contender[], panels: Panel[], roundCount: 
     return {
       panel: name,
       ms: turns.map(({ samples }) => median(samples[i]!)),
+      meanMs: turns.map(({ samples }) => mean(samples[i]!)),
       sizes: turns.map(({ sizes }) => sizes[i]!),
     }
   })
 }
 
-/** Each viewer asks for all panels at once, every second. Returns the CPU time for one refresh, with the writes of that time. */
+/** Each viewer asks for all panels, a few at a time, every second. Returns the CPU time for one refresh, with the writes of that time. */
 async function measureViewers(contender: Contender, panels: Panel[], fleet: Fleet): Promise<number> {
   const before = contender.server.usage().cpuSeconds
   const endMs = performance.now() + CONTENDER_MS_MAX
@@ -193,7 +210,11 @@ async function measureViewers(contender: Contender, panels: Panel[], fleet: Flee
     await sleep((index * VIEWER_PERIOD_MS) / VIEWER_COUNT)
     while (performance.now() < endMs) {
       const pause = sleep(Math.min(VIEWER_PERIOD_MS, endMs + 10 - performance.now()))
-      await Promise.all([pause, ...panels.map((panel) => viewer.time(panel, viewOf(panel, fleet)))])
+      const waiting = panels.values()
+      const askEach = async () => {
+        for (const panel of waiting) await viewer.time(panel, viewOf(panel, fleet))
+      }
+      await Promise.all([pause, ...Array.from({ length: VIEWER_REQUESTS_MAX }, askEach)])
       refreshCount++
     }
     viewer.close()

@@ -56,14 +56,9 @@ export const DASHBOARD: Panel[] = [
     flux: (v) => pipe(read(v, 'cpu', 'usage_user'), windows(v, 'mean')),
     metricsql: (v) => `avg_over_time(cpu_usage_user[${v.stepS}s])`,
   },
-  {
-    name: 'cpu of the fleet, 7 d',
-    rangeS: 7 * DAY_S,
-    stepS: 900,
-    influxql: (v) => `SELECT mean("usage_user") FROM "cpu" WHERE ${during(v)} GROUP BY ${buckets(v)} fill(null)`,
-    flux: (v) => pipe(read(v, 'cpu', 'usage_user'), 'group()', windows(v, 'mean')),
-    metricsql: (v) => `avg(avg_over_time(cpu_usage_user[${v.stepS}s]))`,
-  },
+  // They differ only in their range, and must not displace each other in a cache.
+  ofFleet('cpu of the fleet, 7 d', 7 * DAY_S),
+  ofFleet('cpu of the fleet, 20 h', 20 * HOUR_S),
   {
     name: 'sum of rates, 24 h',
     rangeS: DAY_S,
@@ -114,6 +109,17 @@ export const WINDOW_SHAPES: Panel[] = [
       `SELECT sum("mean") FROM (${ofTenHosts(v, 'mean("usage_user")')}) WHERE ${during(v)} GROUP BY ${buckets(v)}`,
   },
 ]
+
+function ofFleet(name: string, rangeS: number): Panel {
+  return {
+    name,
+    rangeS,
+    stepS: 900,
+    influxql: (v) => `SELECT mean("usage_user") FROM "cpu" WHERE ${during(v)} GROUP BY ${buckets(v)} fill(null)`,
+    flux: (v) => pipe(read(v, 'cpu', 'usage_user'), 'group()', windows(v, 'mean')),
+    metricsql: (v) => `avg(avg_over_time(cpu_usage_user[${v.stepS}s]))`,
+  }
+}
 
 /** A day of ten hosts has 7200 windows. */
 function shape(name: string, call: string, steps: (view: View) => string[]): Panel {

@@ -32,10 +32,12 @@ function linesOfRun({ unseen, refreshed, cpuMs, rssBytes }: DashboardRun): Line[
 }
 
 function linesOfPanels(state: string, times: PanelTimes[]): Line[] {
-  const means = times[0]!.ms.map((_, i) => geometricMean(times.map(({ ms }) => ms[i]!)))
+  const overPanels = (key: 'ms' | 'meanMs') =>
+    times[0]![key].map((_, i) => geometricMean(times.map((each) => each[key][i]!)))
   return [
     ...times.map(({ panel, ms }) => ({ what: `${state}: ${panel}, ms`, values: ms })),
-    { what: `${state}: geometric mean, ms`, values: means },
+    { what: `${state}: geometric mean, ms`, values: overPanels('ms') },
+    { what: `${state}: geometric mean of the means, ms`, values: overPanels('meanMs') },
   ]
 }
 
