@@ -84,7 +84,7 @@ test.each(['v', 'file_index'])(
       .sort((a, b) => a.host - b.host || a.time - b.time)
       .map(({ host, time, value }) => `m host=${host} | time=${time} ${field}=${value} s=x`)
     expect(await db.ask(`SELECT ${field}, s FROM m GROUP BY host`)).toEqual(expected)
-    const inSql = await askSql(db.engine, `SELECT host, epoch_ns(time), ${field}, s FROM m ORDER BY 1, 2`)
+    const inSql = await askSql(db.engine, `SELECT host, _time_ns, ${field}, s FROM m ORDER BY 1, 2`)
     expect(inSql.map(([host, time, value, s]) => `m host=${host} | time=${time} ${field}=${value} s=${s}`)).toEqual(
       expected,
     )
