@@ -33,14 +33,13 @@ export async function* aggregateInKernel(
 ): AsyncGenerator<GroupAggregates> {
   const context = isStreamed ? { ...given, ...STREAMED } : given
   const { calls, fields, needsTimes } = request
-  const needsValues = (field: number) =>
-    hasFilter || calls.some((call) => call.field === field && call.function !== 'count')
+  const needingValues = new Set(calls.filter((call) => call.function !== 'count').map(({ field }) => field))
   const reader = new SeriesReader(context, set, request, {
     times:
       buckets.count === 1 &&
       !needsTimes &&
       calls.every((call) => call.function !== 'first' && call.function !== 'last'),
-    values: fields.map(({ type }, field) => (needsValues(field) ? null : type)),
+    values: fields.map(({ type }, field) => (hasFilter || needingValues.has(field) ? null : type)),
   })
   const share = memory.open()
   const masker = new RowMasker(fields)
