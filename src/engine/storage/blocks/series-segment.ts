@@ -64,7 +64,8 @@ function mergeTwo(
   }
 }
 
-function compareTimes(halves: Int32Array, a: number, b: number): number {
+/** Compares the times of two rows without making a bigint. */
+export function compareTimes(halves: Int32Array, a: number, b: number): number {
   return halves[2 * a + 1] - halves[2 * b + 1] || (halves[2 * a] >>> 0) - (halves[2 * b] >>> 0)
 }
 

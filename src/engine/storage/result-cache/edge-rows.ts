@@ -29,7 +29,7 @@ import { copySpan } from '../blocks/merge-series.js'
 import { copyMemtableRows } from '../blocks/read-memtable-series.js'
 import { sliceOf } from '../blocks/row-slice.js'
 import { SeriesReader } from '../blocks/series-reader.js'
-import type { SeriesSegment } from '../blocks/series-segment.js'
+import { compareTimes, type SeriesSegment } from '../blocks/series-segment.js'
 import { type CollectedRows, collectRows } from '../file-order/collect-rows.js'
 import { dropTimes, dropUnmasked, type Piece } from '../file-order/walk-sources.js'
 import { WantedSeries } from '../file-order/wanted-series.js'
@@ -178,9 +178,7 @@ function dropOutside(groups: Int32Array, times: BigInt64Array, { startNs, endNs 
 }
 
 function isAscendingBySeries(series: Int32Array, halves: Int32Array): boolean {
-  for (let row = 1, at = 2; row < series.length; row++, at += 2) {
-    const order = halves[at + 1] - halves[at - 1] || (halves[at] >>> 0) - (halves[at - 2] >>> 0)
-    if (series[row] === series[row - 1] && order <= 0) return false
-  }
+  for (let row = 1; row < series.length; row++)
+    if (series[row] === series[row - 1] && compareTimes(halves, row, row - 1) <= 0) return false
   return true
 }
