@@ -12,6 +12,7 @@ import { parseQuietHours } from '../../operations/backfill/quiet-hours.ts'
 import { OperationError } from '../failure/operation-error.ts'
 import { openSourceClient, type SourceFlagValues, windowOf } from '../flags/source-flags.ts'
 import { BULK, openTarget, type TargetFlagValues } from '../open-target.ts'
+import { confirmAllFiles } from './confirm-all-files.ts'
 
 export interface FileSourceFlagValues extends SourceFlagValues {
   readonly source?: string
@@ -21,12 +22,14 @@ export interface FileSourceFlagValues extends SourceFlagValues {
   readonly 'source-org'?: string
   readonly 'keep-expired'?: boolean
   readonly 'all-shards'?: boolean
+  readonly 'all-files-loaded'?: boolean
 }
 
 export function toSourceAddress(flags: FileSourceFlagValues): SourceAddress {
   return {
     address: flags.source,
     connect: (url) => openSourceClient(url, flags),
+    confirmAllFiles: (name) => confirmAllFiles(name, flags['all-files-loaded'] === true),
     walPath: flags['source-wal'],
     metaPath: flags['source-meta'],
     backup: flags['source-backup'],

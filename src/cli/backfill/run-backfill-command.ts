@@ -16,6 +16,7 @@ import { windowOf } from '../flags/source-flags.ts'
 import type { TargetFlagValues } from '../open-target.ts'
 import type { OperationSummary } from '../operation-summary.ts'
 import { resumeCommand } from '../resume-command.ts'
+import { withoutConfirmation } from './confirm-all-files.ts'
 import {
   type FileSourceFlagValues,
   type ReadingFlagValues,
@@ -77,7 +78,8 @@ export async function runBackfillCommand(flags: RunFlags): Promise<OperationSumm
     '--data-dir': flags['data-dir'],
     '--errors-file': flags['errors-file'],
   })
-  const resume = () => resumeCommand(process.argv.slice(2), { drop: ['--redo', '--same-target'] })
+  const args = withoutConfirmation(process.argv.slice(2)).filter((word) => word !== '--same-target')
+  const resume = () => resumeCommand(args, { drop: ['--redo'] })
   return await runLocked({ state, flags, resume }, async (context) => {
     const target = toTargetAddress(rememberedTarget(flags, state))
     return summariseRun('hyperbyte.backfill.run/1', await backfillDatabases({ ...options, target }, context), context)

@@ -101,6 +101,14 @@ export const keepFlags = {
   }),
 }
 
+export const allFilesFlag = {
+  'all-files-loaded': Flags.boolean({
+    helpGroup: GROUP,
+    summary:
+      'Confirm that InfluxDB 3 has loaded all its files: it was started with a long --gen1-lookback-duration, and without its folder snapshot-checkpoints. Without this flag, the command asks on a terminal.',
+  }),
+}
+
 /** Limit a backfill to a part of the source. */
 export const scopeFlags = {
   rp: Flags.string({

@@ -5,7 +5,14 @@ import { runBackfillCommand } from '../../cli/backfill/run-backfill-command.ts'
 import { BaseCommand } from '../../cli/base-command.ts'
 import { copyConsistencyFlag, hostFlag } from '../../cli/flags/connection-flags.ts'
 import { parseDurationFlag } from '../../cli/flags/parse-flags.ts'
-import { fileSourceFlags, keepFlags, paceFlags, scopeFlags, sourceFlags } from '../../cli/flags/source-flags.ts'
+import {
+  allFilesFlag,
+  fileSourceFlags,
+  keepFlags,
+  paceFlags,
+  scopeFlags,
+  sourceFlags,
+} from '../../cli/flags/source-flags.ts'
 import { targetFlags } from '../../cli/open-target.ts'
 import { progressFlags } from '../../cli/progress/progress-reporter.ts'
 import { TYPE_CHOICES } from '../../operations/backfill/settle-types.ts'
@@ -23,9 +30,9 @@ gained since. A run never undoes a change on the target. If it cannot tell which
 reports it, and exits with code 7. Decide with --redo or --keep-target.
 
 EXIT CODES
-  0 done   2 wrong flag   3 done, some points or definitions were rejected, damaged or left out   4 source or target unreachable   5 not allowed
-  6 no such database   7 both sides have changed a range, source and target seem to be swapped, or the state belongs to another backfill
-  9 the state or the data directory is in use   11 disk full   130 stopped by Ctrl-C`
+  0 done   2 wrong flag, or not confirmed   3 done, some points or definitions were rejected, damaged or left out   4 source or target unreachable   5 not allowed
+  6 no such database   7 both sides have changed a range, source and target seem to be swapped, the state belongs to another backfill,
+  or InfluxDB 3 has restarted   9 the state or the data directory is in use   11 disk full   130 stopped by Ctrl-C`
   static override seeAlso = ['backfill plan', 'backfill status', 'backfill verify']
   static override examples = [
     '<%= config.bin %> <%= command.id %> --source /var/lib/influxdb --data-dir ./data --users',
@@ -33,7 +40,7 @@ EXIT CODES
     '<%= config.bin %> <%= command.id %> --source http://old:8086 --database telegraf --to http://new:8086',
     '<%= config.bin %> <%= command.id %> --source http://old:8086 --to http://new:8086 --users --follow',
     '<%= config.bin %> <%= command.id %> --source http://old:8086 --source-token-file operator.token --to http://new:8086 --users',
-    '<%= config.bin %> <%= command.id %> --source http://core:8181 --source-token-file admin.token --to http://new:8086',
+    '<%= config.bin %> <%= command.id %> --source http://core:8181 --source-token-file admin.token --all-files-loaded --to http://new:8086',
     '<%= config.bin %> <%= command.id %> --plan plan.json --state ./bf --data-dir /var/lib/hyperbyte --errors-file rejected.lp',
     '<%= config.bin %> <%= command.id %> --state ./bf --follow --overlap 10m',
   ]
@@ -50,6 +57,7 @@ EXIT CODES
     }),
     ...scopeFlags,
     ...keepFlags,
+    ...allFilesFlag,
     plan: Flags.string({ helpValue: 'FILE', helpGroup: 'SOURCE', summary: 'A plan saved by `backfill plan`.' }),
     ...targetFlags,
     ...copyConsistencyFlag,

@@ -10,7 +10,7 @@ import { BaseCommand } from '../../cli/base-command.ts'
 import { exitCode } from '../../cli/failure/exit-codes.ts'
 import { OperationError } from '../../cli/failure/operation-error.ts'
 import { copyConsistencyFlag, hostFlag } from '../../cli/flags/connection-flags.ts'
-import { fileSourceFlags, scopeFlags, sourceFlags, windowOf } from '../../cli/flags/source-flags.ts'
+import { allFilesFlag, fileSourceFlags, scopeFlags, sourceFlags, windowOf } from '../../cli/flags/source-flags.ts'
 import { openTarget, targetFlags } from '../../cli/open-target.ts'
 import { ProgressReporter, progressFlags } from '../../cli/progress/progress-reporter.ts'
 import { connectionFlagsOf } from '../../cli/resume-command.ts'
@@ -28,8 +28,8 @@ missing points. A slice is one measurement in one time range.
 --sample 10% compares the values in a tenth of the slices, and only the counts in the others.
 
 EXIT CODES
-  0 no difference   2 wrong flag   3 no difference, but files or shards of the source are damaged or left behind   4 source or target unreachable   5 not allowed
-  6 no such backfill or database   8 something differs   9 the data directory is in use   130 stopped by Ctrl-C`
+  0 no difference   2 wrong flag, or not confirmed   3 no difference, but files or shards of the source are damaged or left behind   4 source or target unreachable   5 not allowed
+  6 no such backfill or database   7 InfluxDB 3 has restarted   8 something differs   9 the data directory is in use   130 stopped by Ctrl-C`
   static override seeAlso = ['backfill run', 'backfill replay', 'debug diff']
   static override examples = [
     '<%= config.bin %> <%= command.id %> --state ./bf',
@@ -38,6 +38,7 @@ EXIT CODES
   static override flags = {
     ...sourceFlags,
     ...fileSourceFlags,
+    ...allFilesFlag,
     ...targetFlags,
     ...copyConsistencyFlag,
     host: hostFlag(['to']),

@@ -288,7 +288,7 @@ class BackfillRun {
 
   /** Copies new points until Ctrl-C, and also those that arrived between two runs. */
   async #follow({ overlapMs, intervalMs }: NonNullable<BackfillOptions['follow']>): Promise<never> {
-    const { reporter } = this.#options
+    const { reporter, source } = this.#options
     const seconds = Math.round(intervalMs / 1000)
     reporter.note(`existing points are copied; copying new ones every ${seconds} s until Ctrl-C`)
     const databases = async () => {
@@ -297,7 +297,10 @@ class BackfillRun {
       for (const view of this.#leftOutViews()) this.#options.warnOnce(describeLeftOutView(view).join('\n'))
       return [...this.#copies.values()]
     }
-    return await followSource({ ...this.#options, databases, overlapMs, intervalMs })
+    // After any other failure, the next round tries again.
+    const restarted = source.kind === 'server' ? source.reader.restarted : undefined
+    const signal = AbortSignal.any([this.#options.signal, ...(restarted ? [restarted] : [])])
+    return await followSource({ ...this.#options, signal, databases, overlapMs, intervalMs })
   }
 
   /** When all databases are copied, also begins with those that are new on the source. */

@@ -27,6 +27,8 @@ export interface SourceAddress {
   readonly address?: string | undefined
   /** Opens a client with the user's login. Only a server needs it. */
   readonly connect?: (url: string) => Promise<HttpClient>
+  /** Throws unless the user confirms that this server has loaded all its files. Only InfluxDB 3 needs it. */
+  readonly confirmAllFiles?: (name: string) => Promise<void>
   readonly walPath?: string | undefined
   readonly metaPath?: string | undefined
   /** The time stamp of a backup, or `FIRST..LAST`. */

@@ -63,7 +63,7 @@ export async function withBackfillSource<T>(
     return await withFiles(choicesOf(client.name, given, call.saved), { ...call, server }, run)
   }
   refuse({ 'source-org': org, 'keep-expired': isExpiredKept }, 'a directory as --source, or an InfluxDB 2.x')
-  return await run(await ServerSource.open(client))
+  return await run(await ServerSource.open(client, given))
 }
 
 /** The signal ends the client's requests. The caller closes it. */

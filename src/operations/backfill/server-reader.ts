@@ -10,6 +10,8 @@ import { type DiscoverOptions, discoverSource } from './discover-source.ts'
 
 export interface ServerReader extends ValueCounter {
   readonly kind: 'influxql' | 'influxdb3'
+  /** Aborts when the server has restarted, if its responses cannot be trusted after that. */
+  readonly restarted?: AbortSignal
   listDatabases(): Promise<string[]>
   discover(options: DiscoverOptions): Promise<BackfillPlan>
   /** Yields each row once, also if a query is repeated. */

@@ -2,13 +2,13 @@
 
 import { memoize } from 'es-toolkit/function'
 import { type HttpClient, isInfluxdb3 } from '../../client/http-client.ts'
-import { eachAtOnce, type TimeRange } from '../../engine/client.ts'
+import { assert, eachAtOnce, type TimeRange } from '../../engine/client.ts'
 import { type OpenBatch, type Slice, type SliceBatch, slicesOf } from '../copy/batch.ts'
 import type { Extent } from '../copy/journal.ts'
 import { type CountedRange, cutRange, joinSmall } from '../rows/cut-range.ts'
 import { valueCountOf } from '../rows/keep-values.ts'
 import type { Reading } from '../rows/read-rows.ts'
-import type { ReadingOptions } from './backfill-options.ts'
+import type { ReadingOptions, SourceAddress } from './backfill-options.ts'
 import { type BackfillPlan, plannedTable } from './backfill-plan.ts'
 import type { BackfillSource, BatchCall, SourceBatch } from './backfill-source.ts'
 import type { DiscoverOptions } from './discover-source.ts'
@@ -32,8 +32,12 @@ export class ServerSource implements BackfillSource {
     this.reader = reader
   }
 
-  static async open(client: HttpClient): Promise<ServerSource> {
-    return new ServerSource(client, isInfluxdb3(await client.ping()) ? await openInfluxdb3Reader(client) : undefined)
+  static async open(client: HttpClient, { confirmAllFiles }: SourceAddress): Promise<ServerSource> {
+    if (!isInfluxdb3(await client.ping())) return new ServerSource(client)
+    assert(confirmAllFiles, 'InfluxDB 3 as the source comes with a way to ask the user')
+    // The user may restart the server before answering, so the reader notes its process afterwards.
+    await confirmAllFiles(client.name)
+    return new ServerSource(client, await openInfluxdb3Reader(client))
   }
 
   listDatabases(): Promise<string[]> {

@@ -37,7 +37,7 @@ export async function writeDump(options: DumpOptions, context: BackfillContext):
   }
   const url = required(options.source.address ?? saved?.source.url, '--source URL')
   await using client = await connectSource(url, options.source, context.signal)
-  const source = await ServerSource.open(client)
+  const source = await ServerSource.open(client, options.source)
   const database = required(options.database ?? saved?.source.database, '--database NAME')
   const plan = saved ?? (await source.plan({ ...scope, database, isEstimated: false, areNamesChecked: true }))
   state.save(plan, { hosts: null, dataDir: null, targetDatabase: database, choice: 'keep' })

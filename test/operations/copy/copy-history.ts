@@ -235,7 +235,7 @@ class History {
   }
 
   #sourceAddress(connect = (url: string) => openTestClient(url)): SourceAddress {
-    if (this.#isServer) return { address: this.#setting.sourceUrl, connect }
+    if (this.#isServer) return { address: this.#setting.sourceUrl, connect, confirmAllFiles: async () => {} }
     return { address: join(this.#folder, 'influxdb'), isExpiredKept: true }
   }
 

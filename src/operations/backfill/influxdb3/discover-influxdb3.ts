@@ -4,7 +4,6 @@
  */
 
 import { ClientError } from '../../../client/client-error.ts'
-import type { HttpClient } from '../../../client/http-client.ts'
 import type { AnswerRow } from '../../../client/run-statement.ts'
 import {
   DAY_NS,
@@ -26,7 +25,7 @@ import {
   refuseUnknown,
   refuseUnknownDatabase,
 } from '../discover-source.ts'
-import { askInParts, askSql, type SqlPlace } from './query-sql.ts'
+import { askInParts, askSql, type SqlClient, type SqlPlace } from './query-sql.ts'
 
 /** A database of InfluxDB 3, and its place in a plan. */
 export interface DatabaseAsPolicy {
@@ -39,13 +38,9 @@ export interface DatabaseAsPolicy {
 
 const INTERNAL = '_internal'
 const DEFAULT_POLICY = 'autogen'
-/** No query shows whether the server has left files out, so each plan has this warning. */
-const LOOKBACK =
-  'at each start, InfluxDB 3 loads only the files of about the last month, and hides older points from all queries; to copy those too, ' +
-  'stop it, move its folder snapshot-checkpoints elsewhere, and start it with --gen1-lookback-duration 100y'
 
 /** InfluxDB 3 stores what a client of 1.x writes to a policy in the database `DATABASE/POLICY`. We read such a name the same way. */
-export async function listAsPolicies(client: HttpClient): Promise<DatabaseAsPolicy[]> {
+export async function listAsPolicies(client: SqlClient): Promise<DatabaseAsPolicy[]> {
   const sql = 'SELECT database_name, retention_period_ns FROM system.databases WHERE NOT deleted ORDER BY database_name'
   const rows = await askSystem({ client, database: INTERNAL }, sql)
   const names = new Set(rows.map((row) => row['database_name']))
@@ -65,7 +60,7 @@ export function databasesOf(all: readonly DatabaseAsPolicy[]): string[] {
 }
 
 export async function discoverInfluxdb3(
-  client: HttpClient,
+  client: SqlClient,
   all: readonly DatabaseAsPolicy[],
   options: DiscoverOptions,
 ): Promise<BackfillPlan> {
@@ -74,7 +69,7 @@ export async function discoverInfluxdb3(
   const own = new Map<string, DatabaseAsPolicy | null>([[DEFAULT_POLICY, null]])
   for (const each of all) if (each.database === database) own.set(each.retentionPolicy, each)
   if (options.areNamesChecked) refuseUnknown('retention policy', wanted, [...own.keys()])
-  const [policies, measurements, warnings]: [PlannedPolicy[], PlannedMeasurement[], string[]] = [[], [], [LOOKBACK]]
+  const [policies, measurements, warnings]: [PlannedPolicy[], PlannedMeasurement[], string[]] = [[], [], []]
   for (const [name, stored] of own) {
     if (wanted.length > 0 && !wanted.includes(name)) continue
     const retentionNs = stored?.retentionNs ?? null

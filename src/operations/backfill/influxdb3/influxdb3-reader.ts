@@ -20,9 +20,11 @@ import {
   listColumns,
   type TagsAndFields,
 } from './discover-influxdb3.ts'
+import { stayWithProcess } from './one-process.ts'
 import { askInParts, readInParts, type SqlSlice, selectSql, streamSql } from './query-sql.ts'
 
-export async function openInfluxdb3Reader(client: HttpClient): Promise<ServerReader> {
+export async function openInfluxdb3Reader(server: HttpClient): Promise<ServerReader> {
+  const client = await stayWithProcess(server)
   let policies = await listAsPolicies(client)
   const sliceOf = ({ database, retentionPolicy, measurement: table, range, signal }: Counting): SqlSlice => {
     const own = policies.find((each) => each.database === database && each.retentionPolicy === retentionPolicy)
@@ -31,6 +33,7 @@ export async function openInfluxdb3Reader(client: HttpClient): Promise<ServerRea
   }
   const reader: ServerReader = {
     kind: 'influxdb3',
+    restarted: client.restarted,
     listDatabases: async () => databasesOf(await listAsPolicies(client)),
     async discover(options) {
       policies = await listAsPolicies(client)

@@ -12,8 +12,10 @@ import type { AnswerRow } from '../../../client/run-statement.ts'
 import { ALL_TIME, formatTime, intersection, quoteSqlName, type TimeRange } from '../../../engine/client.ts'
 import { QUERY_NS_MIN } from '../../rows/time-ranges.ts'
 
+export type SqlClient = Pick<HttpClient, 'name' | 'streamApi'>
+
 export interface SqlPlace {
-  readonly client: HttpClient
+  readonly client: SqlClient
   /** The name in InfluxDB 3. */
   readonly database: string
   readonly signal?: AbortSignal | undefined

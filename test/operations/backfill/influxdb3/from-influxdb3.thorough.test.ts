@@ -18,6 +18,7 @@ const MINUTE_NS = 60_000_000_000n
 const START_NS = 1_767_571_200_000_000_000n
 const NOW_NS = BigInt(Date.now()) * 1_000_000n
 const environment = { HYPERBYTE_SOURCE_TOKEN: TOKEN }
+const LOADED = '--all-files-loaded'
 
 const lineCount = (length: number, lineAt: (at: bigint) => string) =>
   Array.from({ length }, (_, at) => lineAt(BigInt(at)))
@@ -86,7 +87,7 @@ async function openTarget(source = core.url) {
     expect(expected).toContain('"statement_id":1,"series"')
     expect(await ask(describe(policy), database)).toBe(expected)
   }
-  const args = ['run', '--source', source, '--to', url]
+  const args = ['run', '--source', source, '--to', url, LOADED]
   return { url, cwd, args, ask, json, expectCopied, run: (...flags: string[]) => json(...args, ...flags) }
 }
 
@@ -110,7 +111,7 @@ test('all databases arrive with their retention, types and nanoseconds, from man
   const { ask, json, run, expectCopied } = await openTarget()
   const copy = await run()
   expect(copy).toMatchObject({ exit: 0, rejected: 0, slices_halved: 0 })
-  expect(copy.stderr.match(/--gen1-lookback-duration/g)).toHaveLength(1)
+  expect(copy.stderr).not.toContain('--gen1-lookback-duration')
   await expectCopied('plant', [...LONG, ...LONG_IN_WAL])
   await expectCopied('awkward', AWKWARD)
   await expectCopied('yard', MONTH)
@@ -118,7 +119,7 @@ test('all databases arrive with their retention, types and nanoseconds, from man
   expect(await ask('SHOW DATABASES')).not.toMatch(/old|_internal/)
   expect(await ask('SHOW RETENTION POLICIES ON yard')).toMatch(/"autogen","720h0m0s".*true.*"week","168h0m0s"/)
   for (const flags of [[], ['--sample', '0%']])
-    expect(await json('verify', ...flags)).toMatchObject({ exit: 0, points: copy.points })
+    expect(await json('verify', LOADED, ...flags)).toMatchObject({ exit: 0, points: copy.points })
   expect(await run()).toMatchObject({ exit: 0, points: 0 })
 })
 
@@ -126,7 +127,7 @@ test('verify names a value that differs, and a point at a time that the source l
   const { url, json, run } = await openTarget()
   await run('-d', 'plant')
   await fetch(`${url}/write?db=plant`, { method: 'POST', body: `long,host=h0 v=7 ${START_NS}\nyoung v=1 0` })
-  const { exit, differences } = await json('verify')
+  const { exit, differences } = await json('verify', LOADED)
   expect(exit).toBe(8)
   expect(new Set(differences.map(({ measurement }: never) => measurement))).toEqual(new Set(['long', 'young']))
 })
@@ -135,9 +136,9 @@ test('verify does not compare the shard duration, which the source lacks', async
   const { ask, json, run } = await openTarget()
   await run('-d', 'yard')
   await ask('ALTER RETENTION POLICY autogen ON yard SHARD DURATION 2d')
-  expect(await json('verify')).toMatchObject({ exit: 0 })
+  expect(await json('verify', LOADED)).toMatchObject({ exit: 0 })
   await ask('ALTER RETENTION POLICY autogen ON yard DURATION 60d')
-  expect(await json('verify')).toMatchObject({ exit: 8, differences: [{ what: 'policy' }] })
+  expect(await json('verify', LOADED)).toMatchObject({ exit: 8, differences: [{ what: 'policy' }] })
 })
 
 test('a killed run goes on where it was', async () => {
@@ -189,8 +190,104 @@ test('an infinite value is rejected by name, and the rest of its row arrives', a
   const { cwd, json, run, expectCopied } = await openTarget(source)
   expect(await run('-d', 'infinite', '--errors-file', 'rejected')).toMatchObject({ exit: 3, rejected: 1 })
   expect(readFileSync(join(cwd, 'rejected'), 'utf8')).toContain('m,a=b v=Inf 1')
-  expect((await json('verify')).stderr).toContain('m,a=b v=Inf 1: the value is infinite')
+  expect((await json('verify', LOADED)).stderr).toContain('m,a=b v=Inf 1: the value is infinite')
   await expectCopied('infinite', ['m,a=b w=1 1'])
+})
+
+test('without a terminal, run, verify and dump need their own flag, and a plan only warns', async () => {
+  const { url, cwd, ask, run } = await openTarget()
+  const source = ['--source', core.url, '-d', 'yard']
+  const expectRefused = async (...words: string[]) => {
+    const outcome = await runHere(['backfill', ...words], { cwd, environment })
+    expect(outcome).toMatchObject({ exit: 2, stderr: expect.stringMatching(/100y; then add --all-files-loaded/) })
+  }
+  await expectRefused('run', ...source, '--to', url, '--yes')
+  await expectRefused('dump', ...source, '--out', 'dump')
+  expect(await ask('SHOW DATABASES')).not.toContain('yard')
+  expect(await run('-d', 'yard')).toMatchObject({ exit: 0 })
+  await expectRefused('run')
+  await expectRefused('verify')
+  const plan = await runHere(['backfill', 'plan', '--source', core.url, '--no-estimate'], { cwd, environment })
+  expect([plan.exit, plan.stdout.match(/--gen1-lookback-duration/g)?.length]).toEqual([0, 1])
+})
+
+/** Restarts Core before the query that `isDue` chooses. The new process hides all points, until `showAll` is called. */
+async function restartingProxy(isDue: (sql: string) => boolean) {
+  let restarting: Promise<void> | undefined
+  let isHiding = true
+  const source = await proxy(async (sql, answer) => {
+    if (isHiding && isDue(sql)) restarting ??= second.restart()
+    await restarting
+    const body = await answer()
+    return restarting && isHiding && sql.includes('FROM "') ? '[]' : body
+  })
+  const showAll = () => {
+    isHiding = false
+  }
+  return { source, showAll }
+}
+
+const RESTARTED = { exit: 7, stderr: expect.stringContaining('has restarted') }
+
+test.each([
+  ['plans', 'min(CAST', 0],
+  ['counts', 'count(', 0],
+  ['reads', 'SELECT *', 3],
+])('if Core restarts while a run %s, the run fails, and the next one copies the rest', async (_, words, skipped) => {
+  let count = 0
+  const { source, showAll } = await restartingProxy((sql) => sql.includes(words) && count++ === skipped)
+  const { cwd, args, run, expectCopied } = await openTarget(source)
+  const flags = ['-d', 'wide', '--slice-points', '4000', '--source-jobs', '1']
+  expect(await runHere(['backfill', ...args, ...flags], { cwd, environment })).toMatchObject(RESTARTED)
+  showAll()
+  expect(await run(...flags)).toMatchObject({ exit: 0 })
+  await expectCopied('wide', WIDE)
+})
+
+test('if Core restarts during a dump, the dump fails, and the next one writes the rest', async () => {
+  let count = 0
+  const { source, showAll } = await restartingProxy((sql) => sql.startsWith('SELECT *') && count++ === 3)
+  const { url, cwd, json, expectCopied } = await openTarget()
+  const dump = [
+    'dump',
+    '--source',
+    source,
+    '-d',
+    'wide',
+    '--slice-points',
+    '4000',
+    '--source-jobs',
+    '1',
+    '--out',
+    'dump',
+    LOADED,
+  ]
+  expect(await runHere(['backfill', ...dump], { cwd, environment })).toMatchObject(RESTARTED)
+  showAll()
+  expect(await json(...dump)).toMatchObject({ exit: 0 })
+  expect(await json('load', '--from-dir', 'dump', '--to', url)).toMatchObject({ exit: 0 })
+  await expectCopied('wide', WIDE)
+})
+
+test('if Core restarts, verify gives no verdict', async () => {
+  let isVerifying = false
+  const { source } = await restartingProxy((sql) => isVerifying && sql.startsWith('SELECT *'))
+  const { cwd, run } = await openTarget(source)
+  expect(await run('-d', 'wide')).toMatchObject({ exit: 0 })
+  isVerifying = true
+  expect(await runHere(['backfill', 'verify', LOADED], { cwd, environment })).toMatchObject(RESTARTED)
+})
+
+test('if Core restarts, --follow ends', async () => {
+  const { cwd, args } = await openTarget(second.url)
+  const child = spawnBin(['backfill', ...args, '-d', 'wide', '--follow', '--interval', '50ms'], { cwd, environment })
+  onTestFinished(() => void child.kill('SIGKILL'))
+  const ended = outcomeOf(child)
+  await new Promise((resolve) =>
+    child.stderr!.on('data', (text) => `${text}`.includes('has caught up') && resolve(null)),
+  )
+  await second.restart()
+  expect(await ended).toMatchObject(RESTARTED)
 })
 
 test('InfluxDB 3 is refused as the target, also with --yes', async () => {
@@ -218,7 +315,7 @@ test('a plan and a dump keep to --start and --measurement', async () => {
   const { url, json, expectCopied } = await openTarget()
   const scope = ['--source', core.url, '-d', 'plant', '-m', 'long', '--start', '2026-01-05T00:05:00Z']
   expect(await json('plan', ...scope)).toMatchObject({ exit: 0, slices: 2, estimated_point_count: 2 * 899 + 1 })
-  expect(await json('dump', ...scope, '--out', 'dump')).toMatchObject({ exit: 0 })
+  expect(await json('dump', ...scope, '--out', 'dump', LOADED)).toMatchObject({ exit: 0 })
   expect(await json('load', '--from-dir', 'dump', '--to', url)).toMatchObject({ exit: 0 })
   await expectCopied('plant', [...LONG.slice(1), LONG_IN_WAL[3]])
 })

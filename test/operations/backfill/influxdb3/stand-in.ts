@@ -1,10 +1,11 @@
 /**
- * Shows one of our servers as an InfluxDB 3 Core 3.12, as far as a backfill can tell. It has Core's token check, system tables and limit
+ * Shows one of our servers as an InfluxDB 3 Core 3.12, as far as a backfill can tell. It has Core's token check, process ID, system tables and limit
  * of files. It reads the points with InfluxQL, and SQLite runs the SQL over them. `from-influxdb3.thorough.test.ts` also runs on a real Core.
  *
  * Each policy is a database, and a file has up to ten minutes of a table. A name that ends with a date was dropped.
  */
 
+import { randomUUID } from 'node:crypto'
 import { createServer } from 'node:http'
 import { DatabaseSync } from 'node:sqlite'
 import { text } from 'node:stream/consumers'
@@ -43,6 +44,7 @@ export async function openStandIn(ownUrl: string, options: StandInOptions) {
   }
   type Place = Awaited<ReturnType<typeof listPlaces>>[number]
   let places: Place[] = []
+  let processId = randomUUID()
 
   function listFiles(table: string) {
     const chunks = Map.groupBy(timesInFiles(table), (ns) => ns - (((ns % FILE_NS) + FILE_NS) % FILE_NS))
@@ -112,7 +114,9 @@ export async function openStandIn(ownUrl: string, options: StandInOptions) {
     if (token !== undefined && req.headers.authorization !== `Bearer ${token}`)
       return res.writeHead(401).end('{"error": "the request was not authenticated"}')
     if (req.url === '/ping')
-      return res.writeHead(200, { 'x-influxdb-version': '3.12.4', 'x-influxdb-build': 'Core' }).end()
+      return res
+        .writeHead(200, { 'x-influxdb-version': '3.12.4', 'x-influxdb-build': 'Core' })
+        .end(JSON.stringify({ process_id: processId }))
     if (req.url !== '/api/v3/query_sql') return res.writeHead(404).end('not found')
     const [status, answer] = await query(body).catch((error) => [400, String(error)] as const)
     res.writeHead(status).end(answer)
@@ -121,7 +125,10 @@ export async function openStandIn(ownUrl: string, options: StandInOptions) {
     server.close().closeAllConnections()
     await target.close()
   }
-  return { url: await listen(server), [Symbol.asyncDispose]: close }
+  const restart = async () => {
+    processId = randomUUID()
+  }
+  return { url: await listen(server), restart, [Symbol.asyncDispose]: close }
 }
 
 function openSqlite(): DatabaseSync {

@@ -28,6 +28,8 @@ export interface TestCore extends AsyncDisposable {
   write(database: string, lines: readonly string[]): Promise<void>
   /** Creates a table with one point and drops it. Without a name, it does so with the database. */
   createAndDrop(database: string, table?: string): Promise<void>
+  /** A new process answers at the same address. */
+  restart(): Promise<void>
 }
 
 export function openTestCore(content: CoreContent): Promise<TestCore> {
@@ -60,7 +62,13 @@ async function openOwn({ databases }: CoreContent): Promise<TestCore> {
   const standIn = stack.use(await openStandIn(url, { token: TOKEN, fileCountMax: 432, timesInFiles }))
   const createAndDrop = (database: string, table?: string) =>
     table ? write(database, [`${table}-20270101T000000 v=1 1`]) : write(`${database}-20270101T000000`, ['t v=1 1'])
-  return { url: standIn.url, write, createAndDrop, [Symbol.asyncDispose]: () => stack.disposeAsync() }
+  return {
+    url: standIn.url,
+    restart: standIn.restart,
+    write,
+    createAndDrop,
+    [Symbol.asyncDispose]: () => stack.disposeAsync(),
+  }
 }
 
 /** A first process moves the points from its WAL to files, which the second one does only after an hour. */
@@ -82,7 +90,7 @@ async function startReal({ databases }: CoreContent): Promise<TestCore> {
         'serve',
         '--disable-telemetry-upload',
         '--disable-package-management',
-        '--http-bind=127.0.0.1:0',
+        `--http-bind=127.0.0.1:${url === '' ? 0 : new URL(url).port}`,
         '--node-id=node0',
         '--object-store=file',
       ],
@@ -101,8 +109,13 @@ async function startReal({ databases }: CoreContent): Promise<TestCore> {
   }
   const write = async (database: string, lines: readonly string[]) =>
     void (await send('POST', `write_lp?db=${database}&precision=nanosecond`, lines.join('\n')))
+  let stop: () => Promise<void>
+  const restart = async () => {
+    await stop()
+    stop = await start()
+  }
   try {
-    const stop = await start('--force-snapshot-max-age=1s')
+    stop = await start('--force-snapshot-max-age=1s')
     for (const [db, { retention, lines }] of Object.entries(databases)) {
       await send('POST', 'configure/database', JSON.stringify({ db, retention_period: retention }))
       await write(db, lines)
@@ -114,8 +127,7 @@ async function startReal({ databases }: CoreContent): Promise<TestCore> {
         PATIENCE,
       )
     }
-    await stop()
-    await start()
+    await restart()
   } catch (error) {
     await stack.disposeAsync()
     throw error
@@ -124,5 +136,5 @@ async function startReal({ databases }: CoreContent): Promise<TestCore> {
     await write(db, [`${table ?? 't'} v=1 1`])
     await send('DELETE', table ? `configure/table?db=${db}&table=${table}` : `configure/database?db=${db}`)
   }
-  return { url, write, createAndDrop, [Symbol.asyncDispose]: () => stack.disposeAsync() }
+  return { url, restart, write, createAndDrop, [Symbol.asyncDispose]: () => stack.disposeAsync() }
 }
