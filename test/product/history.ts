@@ -25,6 +25,8 @@ export interface Setting {
   readonly groupLengths: { readonly autogen: bigint; readonly side: bigint; readonly years: bigint }
   /** Of the first start. */
   readonly tuning: number
+  /** A write has thousands of rows. */
+  readonly isLarge?: boolean
 }
 
 export const GROUP_COUNT = 5

@@ -127,6 +127,7 @@ export class Run {
       folder,
       seed,
       layout,
+      isLarge: this.setting.isLarge,
       tuning: this.place?.tuning ?? seed,
       tierUrl,
       environment: this.#environment,

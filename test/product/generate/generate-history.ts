@@ -50,9 +50,10 @@ export function generateHistory(seed: number, roundCount: number): History {
   const clockDice = new Dice(seed)
   const fluxDice = new Dice(seed)
   const hasRollup = seed % 2 === 1
+  const isLarge = seed % 3 === 0
   const isMoving = seed % 4 < 2
   const steps: Step[] = [write1(dice), write1(dice), { kind: 'write', write: { ...write(dice), database: 'other' } }]
-  if (seed % 3 === 0) steps.push({ kind: 'write', write: largeWrite(dice) })
+  if (isLarge) steps.push({ kind: 'write', write: largeWrite(dice) })
   for (const view of dice.shuffled(views)) steps.push({ kind: 'create-view', view, isTargetShort: dice.chance(0.5) })
   for (let round = 0; round < roundCount; round++) {
     const questions = [...generateQuestions(dice, QUESTIONS_PER_ROUND), ...generatePriorQuestions(rollupDice)]
@@ -88,7 +89,7 @@ export function generateHistory(seed: number, roundCount: number): History {
     if (isMoving) steps.push({ kind: 'move', isCutOver: (seed + round) % 3 !== 0 })
   }
   steps.push(...closeUp(dice))
-  return { setting: dice.setting, steps: steps.map((step) => ({ ...step, node: dice.below(3) })) }
+  return { setting: { ...dice.setting, isLarge }, steps: steps.map((step) => ({ ...step, node: dice.below(3) })) }
 }
 
 function changes(dice: Dice): Step[] {

@@ -41,6 +41,18 @@ const READ_LIMITS = [
 const WRITERS: Partial<EngineOptions>[] = [{}, { threadBytesMin: 0 }, { compression: { codec: 'snappy', level: 0 } }]
 const CACHE_BYTES = [2 ** 24, 200_000]
 
+/**
+ * A read goes through its sources once for each part. The usual parts have ten rows, so a query of a large write would take a thousand
+ * passes. With these it takes about 30.
+ */
+const LARGE_PARTS = { partBytesMax: 32 * IN_PARTS.partBytesMax }
+
+function readLimitsOf(tuning: number, isLarge = false): EngineOptions['readLimits'] {
+  const limits = READ_LIMITS[tuning % READ_LIMITS.length]
+  const isScaled = isLarge && 'partBytesMax' in limits
+  return { ...limits, ...(isScaled && LARGE_PARTS), ...(tuning % 17 < 9 && BY_PAGES), ...CACHE_ALL }
+}
+
 function noteWay({ kind, reason }: { kind: string; reason: string }): void {
   takenWays.add(kind)
   if (reason.includes('near end')) searchingWays.add(kind)
@@ -108,7 +120,7 @@ class InProcessSite implements Site {
     return [this.#served!.server.url]
   }
 
-  async start(_node: number, { tuning, layout }: Place): Promise<void> {
+  async start(_node: number, { tuning, layout, isLarge }: Place): Promise<void> {
     // As after an upgrade.
     const wal = path.join(this.dataDir, 'wal')
     if (tuning % 3 === 0 && hasWal(wal)) await makeOldWal(wal)
@@ -118,7 +130,7 @@ class InProcessSite implements Site {
       uptimeMs: () => uptime() * 1000,
       randomBytes,
       hasMaintenance: false,
-      readLimits: { ...READ_LIMITS[tuning % READ_LIMITS.length], ...(tuning % 17 < 9 && BY_PAGES), ...CACHE_ALL },
+      readLimits: readLimitsOf(tuning, isLarge),
       ...WRITERS[tuning % WRITERS.length],
       columnCacheBytesMax: CACHE_BYTES[tuning % CACHE_BYTES.length],
       layout,

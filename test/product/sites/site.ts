@@ -22,6 +22,8 @@ export interface Place {
   readonly seed: number
   readonly tuning: number
   readonly layout: 'shared' | 'per-measurement'
+  /** The history has a write of thousands of rows. */
+  readonly isLarge?: boolean
   /** Its ClickHouse has three shards. */
   readonly isExtended?: boolean
   /** `s3://…`, and the variables with which to reach it. */
