@@ -1,10 +1,11 @@
 /** Copies the users and tokens of a backfill with `--users`. Without that flag, it says what the target lacks. */
 
 import { randomBytes } from 'node:crypto'
-import { appendFileSync } from 'node:fs'
+import { appendFileSync, existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { listUsers } from '../../client/list-schema.ts'
 import type { Target } from '../../client/target.ts'
+import { replaceFileSync } from '../../engine/client.ts'
 import type { BackfillOptions } from './backfill-options.ts'
 import type { BackfillPlan } from './backfill-plan.ts'
 import { backfillTokens, ignoresLogins, readHashes, warnIfRefused } from './copy-hashes.ts'
@@ -32,6 +33,7 @@ export class LoginCopier {
     let count = 0
     const makePassword = (name: string): string => {
       const password = randomBytes(18).toString('base64url')
+      removePassword(path, name)
       appendFileSync(path, `${name}\t${password}\n`, { mode: 0o600, flush: true })
       count++
       return password
@@ -41,7 +43,10 @@ export class LoginCopier {
       ledger,
       otherUsers: this.#listPlans().flatMap(({ users }) => users),
       loginOf: await this.#readLogins(target),
-      onKeptPassword: () => this.keptPasswordCount++,
+      onKeptPassword: (name) => {
+        removePassword(path, name)
+        this.keptPasswordCount++
+      },
       makePassword,
       onWarning,
     })
@@ -88,4 +93,12 @@ export class LoginCopier {
     const who = missing.length === 1 ? `the user ${missing[0]}` : `${missing.length} users`
     reporter.warn(`the target lacks ${who} of the source; --users creates them with their privileges`)
   }
+}
+
+/** An earlier run may have made a password for a user that was dropped since, or that it did not get to create. */
+function removePassword(path: string, name: string): void {
+  if (!existsSync(path)) return
+  const text = readFileSync(path, 'utf8')
+  const rest = text.replace(new RegExp(`^${RegExp.escape(name)}\\t\\S+\\n`, 'gm'), '')
+  if (rest !== text) replaceFileSync(path, rest)
 }

@@ -1,8 +1,10 @@
 /** Repeats a backfill between two of our servers, while their definitions change. */
 
-import { copyFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { ClientError } from '../../../src/client/client-error.ts'
+import { HASHES_PATH } from '../../../src/client/documents/token-documents.ts'
 import { HttpClient } from '../../../src/client/http-client.ts'
 import Run from '../../../src/commands/backfill/run.ts'
 import Verify from '../../../src/commands/backfill/verify.ts'
@@ -279,3 +281,35 @@ test.each(seedsFrom(1, 6))(
     }
   },
 )
+
+test('new-passwords has only the password that works for a user who was created again', async () => {
+  const { source, target, state, run } = await open(['eva', 'evan'].map(createUser).join(';'))
+  // Like InfluxDB, the source does not give out its hashes.
+  const { getJson } = HttpClient.prototype
+  const spy = vi.spyOn(HttpClient.prototype, 'getJson').mockImplementation(function (this: HttpClient, path, ...rest) {
+    const isWithheld = path === HASHES_PATH && this.name.endsWith(new URL(source.url).host)
+    return isWithheld ? Promise.reject(new ClientError('missing', 'not found')) : getJson.call(this, path, ...rest)
+  })
+  onTestFinished(() => spy.mockRestore())
+  const file = join(state, 'new-passwords')
+  const readLogins = () =>
+    readFileSync(file, 'utf8')
+      .match(/.+/g)!
+      .map((line) => line.split('\t'))
+  const recreate = async () => {
+    await target.db.ask('DROP USER eva')
+    expect(await run('--recreate', 'user eva')).toMatchObject({ exit: 0 })
+  }
+  await run()
+  await recreate()
+  expect(readLogins().map(([name]) => name)).toEqual(['evan', 'eva'])
+  for (const [name, password] of readLogins()) {
+    const response = await fetch(`${new URL(target.url).origin}/query?q=SHOW DATABASES&u=${name}&p=${password}`)
+    expect(response.status, await response.text()).toBe(200)
+  }
+  expect(statSync(file).mode & 0o777).toBe(0o600)
+
+  spy.mockRestore()
+  await recreate()
+  expect(readLogins().map(([name]) => name)).toEqual(['evan'])
+})
