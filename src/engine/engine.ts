@@ -151,6 +151,8 @@ export interface Engine extends Pick<CatalogWriter, 'applyMeta'> {
   readonly gate: StateGate
   /** Puts a database into the state `being-restored`, or ends that state. */
   markRestoring(database: string, isRestoring: boolean): Promise<void>
+  /** Returns the database's mark of `metadata/delete-mark.ts`, after setting `mark` if it has none. Throws `database-not-found`. */
+  markDeletes(database: string, mark: string): Promise<string | null>
   readonly moves: Pick<Moves, 'report' | 'layout' | 'tables' | 'metadata' | 'take'>
   /** Notes of the last backups, left by the programs that made them. */
   readonly backups: Pick<BackupNotes, 'add' | 'list'>

@@ -28,8 +28,9 @@ import { Flusher } from './maintenance/flusher.ts'
 import { DiskRecovery } from './maintenance/full-disk/disk-recovery.ts'
 import { Maintenance } from './maintenance/maintenance.ts'
 import { type ExpiryHolds, Retention, type RetentionControl } from './maintenance/retention.ts'
+import { requireDatabase } from './metadata/apply-meta-command.ts'
 import type { ContinuousRun } from './metadata/continuous-run.ts'
-import type { Database, MetaCommand } from './metadata/meta-state.ts'
+import { type Database, GATES_LEVEL, type MetaCommand } from './metadata/meta-state.ts'
 import type { MetadataShortage } from './metadata/metadata-room.ts'
 import type { ShardGroups } from './metadata/shard-groups.ts'
 import { catchUpWithAll, Moves } from './move/moves.ts'
@@ -450,6 +451,14 @@ export class LocalEngine implements Engine, WritePath {
     // A node of a cluster may lag, so only a single server can tell that nothing changes.
     if (this.#isInCluster || isRestoring || this.database(database)?.isRestoring)
       await this.applyMeta({ kind: 'mark-restoring', database, isRestoring })
+  }
+
+  async markDeletes(database: string, mark: string): Promise<string | null> {
+    const state = this.#state
+    const markOf = () => requireDatabase(state.meta.databases, database).deleteMark ?? null
+    if (markOf() === null && state.hasLevel(GATES_LEVEL))
+      await this.applyMeta({ kind: 'set-delete-mark', database, mark })
+    return markOf()
   }
 
   get #isInCluster(): boolean {

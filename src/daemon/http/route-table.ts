@@ -5,6 +5,7 @@
  */
 
 import { ALIASES_PATH } from '../../client/documents/alias-documents.ts'
+import { DELETE_MARK_PATH } from '../../client/documents/delete-mark-document.ts'
 import { EFFECT_PATH } from '../../client/documents/effect-document.ts'
 import { MOVE_PATH } from '../../client/documents/move-documents.ts'
 import { SESSION_PATH } from '../../client/documents/session-document.ts'
@@ -24,6 +25,7 @@ import { serveAddShards } from './routes/clickhouse-shards.ts'
 import { serveCluster } from './routes/cluster.ts'
 import { serveContinuousQueries } from './routes/continuous-queries.ts'
 import { DEBUG_PATH, serveDebug } from './routes/debug.ts'
+import { serveDeleteMark } from './routes/delete-mark.ts'
 import { serveEffect } from './routes/effect.ts'
 import { serveFaults } from './routes/faults.ts'
 import { serveHashes } from './routes/hashes.ts'
@@ -327,6 +329,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v1/log', api('backup', ['GET', 'POST', 'DELETE'], serveLog)],
   ['/api/v1/backups', api('backup', ['GET', 'POST'], serveBackups)],
   ['/api/v1/unfinished-restores', api('operate', ['POST', 'DELETE'], serveUnfinishedRestores)],
+  [DELETE_MARK_PATH, api('collect', ['POST'], serveDeleteMark)],
   ['/api/v1/write-pauses', api('operate', ['POST', 'PATCH', 'DELETE'], serveWritePauses)],
   [MOVE_PATH, api('operate', ['GET', 'POST'], serveMove)],
   ['/api/v1/clickhouse/backup', api('backup', ['GET', 'POST'], serveClickHouseBackup)],

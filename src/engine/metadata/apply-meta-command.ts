@@ -6,6 +6,7 @@ import type { Privilege } from '../influxql/ast.ts'
 import { withNote } from './backup-note.ts'
 import { refuseTakenNames, withBucketCommand } from './buckets/bucket-changes.ts'
 import { nextClickHouseState } from './clickhouse-changes.ts'
+import { withDeleteMark } from './delete-mark.ts'
 import {
   AGREED_TYPES_LEVEL,
   type ContinuousQuery,
@@ -49,7 +50,9 @@ import { withPolicyChange, withViewChange } from './view-changes.ts'
 export function applyMetaCommand(before: MetaState, command: MetaCommand): MetaState {
   if (command.kind === 'create-repair' && before.move !== undefined)
     throw new HyperbyteError('conflict', `this server takes part in a move, with ${before.move.peer}`)
-  if (command.kind === 'create-repair' || command.kind === 'advance-repair') return withRepairCommand(before, command)
+  if (command.kind === 'create-repair')
+    return withDeleteMark(withRepairCommand(before, command), { database: command.repair.database, mark: null })
+  if (command.kind === 'advance-repair') return withRepairCommand(before, command)
   const { repairs } = before
   const checked =
     repairs === undefined ? before : { ...before, repairs: { ...repairs, list: repairsAfter(before, command) } }
@@ -103,6 +106,8 @@ function withCommand(state: MetaState, command: Exclude<MetaCommand, RepairComma
       const tokens = state.tokens?.map((token) => withResumedScopes(token, name, generation))
       return { ...state, databases, ...(tokens && { tokens }) }
     }
+    case 'set-delete-mark':
+      return withDeleteMark(state, command)
     case 'keep-logins':
       return { ...state, keepsLogins: true }
     case 'note-backup':

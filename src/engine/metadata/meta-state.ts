@@ -62,6 +62,8 @@ export interface Database {
   readonly isRestoring?: true
   /** Tells it from earlier and later databases of its name: the `dropCount` at its creation. A restore brings it back. Absent: 0. */
   readonly generation?: number
+  /** See delete-mark.ts. */
+  readonly deleteMark?: string
 }
 
 /** The server sends the new points of a policy to these destinations. */
@@ -215,7 +217,7 @@ export const AGREED_TYPES_LEVEL = 5
 export const KEPT_NOTES_LEVEL = 11
 /** From this level on, a task keeps 100 runs instead of 10. A Raft log may still have runs from before. */
 export const KEPT_RUNS_LEVEL = 11
-/** From this level on, all nodes know the lease of a move, suspended scopes, and `keep-logins`. */
+/** From this level on, all nodes know the lease of a move, suspended scopes, delete marks, and `keep-logins`. */
 export const GATES_LEVEL = 12
 
 /** A JWT may be this much older than its user, because another machine's clock dates it. */
@@ -283,6 +285,7 @@ type Change =
   | ClaimCommand
   | ClickHouseCommand
   | NumberShardGroups
+  | SetDeleteMark
   | { readonly kind: 'mark-restoring'; readonly database: string; readonly isRestoring: boolean }
   | { readonly kind: 'note-backup'; readonly note: BackupNote }
   /** `instance` identifies the database, unless the state has one already. */
@@ -310,6 +313,14 @@ type Change =
   | SetUp
   | TokenCommand
   | UserCommand
+
+/** See delete-mark.ts. */
+export interface SetDeleteMark {
+  readonly kind: 'set-delete-mark'
+  readonly database: string
+  /** Null removes the mark. A new mark does not replace a present one. */
+  readonly mark: string | null
+}
 
 /** Creates the first admin, token and database at once. `name` is that of the database. */
 export interface SetUp {

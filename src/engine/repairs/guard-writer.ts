@@ -51,28 +51,42 @@ export function guardWriter({ state, rows: { writer } }: RepairDependencies, job
   }
 }
 
-/** For the statements of clients. A view deletes its rows only to compute them again, which must not limit an undo. */
+/**
+ * For the statements of clients. Each delete ends the database's delete mark, and limits the undo of its repairs. A view deletes its rows
+ * only to compute them again, which does neither.
+ */
 export function recordingDeletes<Writer extends RowStore['writer']>(deps: RepairDependencies, writer: Writer): Writer {
   const { state } = deps
+  const endMark = async (database: string): Promise<void> => {
+    if (state.database(database)?.deleteMark !== undefined)
+      await writer.applyMeta({ kind: 'set-delete-mark', database, mark: null })
+  }
+  const record = async (rows: RemovedRows): Promise<void> => {
+    await endMark(rows.database)
+    await recordDelete(deps, rows)
+  }
   return {
     ...writer,
     applyMeta: async (command) => {
       await writer.applyMeta(command)
       if (command.kind === 'drop-retention-policy')
-        await recordDelete(deps, { ...allRowsOf(command.database), retentionPolicy: command.name })
+        await record({ ...allRowsOf(command.database), retentionPolicy: command.name })
     },
     dropMeasurement: async (database, measurement, retentionPolicy = '') => {
       await writer.dropMeasurement(database, measurement, retentionPolicy)
-      await recordDelete(deps, { ...allRowsOf(database), retentionPolicy, measurement })
+      await record({ ...allRowsOf(database), retentionPolicy, measurement })
     },
     deleteRows: async (deletions, everywhere) => {
       await writer.deleteRows(deletions, everywhere)
+      // Other nodes may have series that this one has not found.
+      if (state.options.consensus) await endMark(everywhere().database)
+      else if (deletions.length > 0) await endMark(deletions[0].database)
       if (repairsOf(state.meta).length > 0) await recordDelete(deps, everywhere())
     },
     dropShard: async (id) => {
       const group = numberedGroupOf(state, Number(id))
       await writer.dropShard(id)
-      if (group !== undefined) await recordDelete(deps, rowsOfGroup(group))
+      if (group !== undefined) await record(rowsOfGroup(group))
     },
   }
 }

@@ -4,6 +4,7 @@
  * `influx-file-source.ts` and `shard-readers.ts`.
  */
 
+import { partition } from 'es-toolkit/array'
 import { sum } from 'es-toolkit/math'
 import { listPolicies } from '../../client/list-schema.ts'
 import type { Target } from '../../client/target.ts'
@@ -46,6 +47,8 @@ export class RunTally extends WriteTally {
   unchangedShardCount = 0
   expiredShardCount = 0
   readonly openSlices: OpenSlice[] = []
+  /** The policies of the target, as `database.policy`, in which points of the source were left out as expired. */
+  readonly expiredPolicies = new Set<string>()
 }
 
 export interface PointsOptions extends ReadingOptions {
@@ -84,6 +87,8 @@ export async function mergePoints(options: MergePointsOptions): Promise<void> {
     warn: (text) => progress.warn(text),
   })
   const isCountTrusted = catchUp !== undefined || journal.isInterrupted
+  const copiedCountOf = (slice: Slice) => sum(journal.extentsIn(slice).map(({ pointCount }) => pointCount))
+  const noteExpired = ({ retentionPolicy }: SliceBatch) => tally.expiredPolicies.add(`${database}.${retentionPolicy}`)
   const isDue = (batch: SourceBatch): boolean =>
     (catchUp?.recent != null && intersects(catchUp.recent, batch)) ||
     slicesOf(batch).some((slice) => {
@@ -91,7 +96,7 @@ export async function mergePoints(options: MergePointsOptions): Promise<void> {
       const isCurrent = done.length > 0 && done.every(({ version }) => version === versionOf(batch, batch.version))
       if (journal.isDue(slice) || !isCurrent) return true
       if (source.kind === 'files') return false
-      return !isCountTrusted || batch.size !== sum(journal.extentsIn(slice).map(({ pointCount }) => pointCount))
+      return !isCountTrusted || batch.size !== copiedCountOf(slice)
     })
   const onOpen = (cause: OpenSlice['cause'], { retentionPolicy, measurement, startNs, endNs }: Slice) =>
     tally.openSlices.push({ database: plan.source.database, retentionPolicy, measurement, startNs, endNs, cause })
@@ -108,6 +113,7 @@ export async function mergePoints(options: MergePointsOptions): Promise<void> {
       target: tables,
       sink,
       keptSinceNs: () => keptSinceOf(batch),
+      onExpired: () => noteExpired(batch),
       onConflict: (slice) => onOpen('changed', slice),
       nowNs: BigInt(Date.now()) * NS_PER_MS,
       signal: call.signal,
@@ -142,7 +148,11 @@ export async function mergePoints(options: MergePointsOptions): Promise<void> {
   }
 
   const window = catchUp?.isCounted === false ? catchUp.recent! : ALL_TIME
-  const all = (await listBatches(window, options)).filter((batch) => !catchUp || batch.endNs > keptSinceOf(batch))
+  const [all, expired] = partition(
+    await listBatches(window, options),
+    (batch) => !catchUp || batch.endNs > keptSinceOf(batch),
+  )
+  for (const batch of expired) if (batch.size > sum(slicesOf(batch).map(copiedCountOf))) noteExpired(batch)
   const due = new Set(all.filter(isDue))
   if (!catchUp) planDue(all, due, options)
   if (source.kind === 'files') tally.unchangedShardCount += all.length - due.size

@@ -63,6 +63,10 @@ export async function followSource(options: FollowOptions): Promise<never> {
     const databases = (await attempt(options.databases)) ?? []
     for (const followed of databases) await attempt(() => catchUp(followed, isCounted))
     if (isCounted) countedMs = Date.now() + (Date.now() - startedMs) / COUNTING_SHARE
+    for (const policy of tally.expiredPolicies)
+      warnOnce(
+        `some points are not copied, because the policy ${policy} of the target no longer keeps them, or will not in a minute; to get them, make that policy longer`,
+      )
     const openLines = describeOpenSlices(tally.openSlices.splice(0))
     for (const line of openLines) warnOnce(line)
     hasOpenSlices = openLines.length > 0 || (hasOpenSlices && !isCounted)

@@ -2,13 +2,14 @@
 
 import { sum } from 'es-toolkit/math'
 import { encodeLines } from '../../client/codec/encode-line-protocol.ts'
+import { DELETE_MARK_PATH, type DeleteMarkDocument } from '../../client/documents/delete-mark-document.ts'
 import type { ListedFieldTypes } from '../../client/list-schema.ts'
 import type { Target } from '../../client/target.ts'
 import type { FieldType, PointColumns } from '../../engine/client.ts'
 import { ColumnWriter } from '../column-writer.ts'
 import { type RejectRowsOptions, rejectRows } from '../reject-rows.ts'
 import type { RejectedLines } from '../rejected-lines.ts'
-import { retryBusy } from '../retry.ts'
+import { isRefused, retryBusy } from '../retry.ts'
 import { cutRange } from '../rows/cut-range.ts'
 import { listShardGroups, shardRanges, tryShardGroups } from '../rows/list-tables.ts'
 import { countFields, type Reading } from '../rows/read-rows.ts'
@@ -56,6 +57,14 @@ export class TargetTables {
     const { target, database } = this.#options
     const groups = await retryBusy(() => tryShardGroups(target), signal)
     return groups !== null && clipRanges(shardRanges(groups, { database, ...batch }), batch).length === 0
+  }
+
+  /** It stays the same until somebody deletes points of the database. Null if the target has no such marks, as InfluxDB. */
+  async deleteMark(retentionPolicy: string, signal: AbortSignal): Promise<string | null> {
+    const { target, database } = this.#options
+    const ask = () => target.postJson(DELETE_MARK_PATH, { search: { db: database, rp: retentionPolicy } })
+    const document = await retryBusy(ask, signal).catch((error) => (isRefused(error) ? null : Promise.reject(error)))
+    return (document as DeleteMarkDocument | null)?.mark ?? null
   }
 
   /** The number of values. */

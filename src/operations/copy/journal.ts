@@ -1,6 +1,6 @@
 /**
  * The journal of a copy: a file with a JSON line for each event. For each table, it knows the time ranges that the present run has yet to
- * do, and the slices that are done, with a checksum of what was copied. docs/internals/formats/copy-journal.md describes the lines.
+ * do, those that it is writing, and the slices that are done, with a checksum of what was copied. docs/internals/formats/copy-journal.md describes the lines.
  *
  * A line that a crash has cut off is dropped, and its slice is done again. The file is written anew when most of its lines are outdated.
  */
@@ -21,6 +21,14 @@ export interface Extent extends TimeRange {
   readonly checksum: Checksum | null
   /** The user has confirmed that the target shall stay without these values. */
   readonly isDropped?: true
+  /** A run may have written more values than the checksum has, and a user may have deleted them. */
+  readonly isUncertain?: true
+}
+
+/** A run has begun to write here, and has not noted what has arrived. */
+export interface BegunSlice extends Slice {
+  /** The target's, before the first write. See `TargetTables.deleteMark`. */
+  readonly deleteMark: string | null
 }
 
 export interface DoneSlice extends Slice {
@@ -50,6 +58,7 @@ export interface DueTable extends PolicyTable {
 type JournalEntry =
   | ({ readonly kind: 'done' } & DoneSlice)
   | ({ readonly kind: 'due' } & DueTable)
+  | ({ readonly kind: 'begun' } & BegunSlice)
   /** The source's values shall replace the target's. */
   | ({ readonly kind: 'redo' } & Slice)
   /** Points up to this moment have been copied while following the source. */
@@ -61,6 +70,7 @@ export interface JournalTable extends PolicyTable {
   /** Null until a run has planned its work. */
   due: { readonly size: number; readonly ranges: SizedRange[] } | null
   redo: TimeRange[]
+  begun: BegunSlice[]
 }
 
 const OUTDATED_COUNT_MIN = 1000
@@ -89,7 +99,7 @@ export class Journal {
 
   /** Whether nothing has been copied yet. */
   get isEmpty(): boolean {
-    return this.#tables.values().every(({ slices }) => slices.length === 0)
+    return this.#tables.values().every(({ slices, begun }) => slices.length + begun.length === 0)
   }
 
   get isPlanned(): boolean {
@@ -113,6 +123,7 @@ export class Journal {
       slices: [],
       due: null,
       redo: [],
+      begun: [],
     }))
   }
 
@@ -124,14 +135,24 @@ export class Journal {
     return this.slicesIn(slice).flatMap(({ extents }) => overlapping(extents, slice))
   }
 
+  begunIn(slice: Slice): BegunSlice[] {
+    return this.tableOf(slice).begun.filter((range) => intersects(range, slice))
+  }
+
   isDue(slice: Slice): boolean {
-    const { due, redo } = this.tableOf(slice)
-    return overlapping(due?.ranges ?? [], slice).length > 0 || redo.some((range) => intersects(range, slice))
+    const { due, redo, begun } = this.tableOf(slice)
+    return (
+      overlapping(due?.ranges ?? [], slice).length > 0 || [...redo, ...begun].some((range) => intersects(range, slice))
+    )
   }
 
   /** Each slice replaces what the journal had in its time, so it must not cut through an extent. */
   add(slices: readonly DoneSlice[]): void {
     this.#append(slices.map((slice) => ({ kind: 'done', ...slice })))
+  }
+
+  begin(slices: readonly BegunSlice[]): void {
+    this.#append(slices.map((slice) => ({ kind: 'begun', ...slice })))
   }
 
   plan(tables: readonly DueTable[]): void {
@@ -159,9 +180,10 @@ export class Journal {
   #presentEntries(): JournalEntry[] {
     const { followedUntilMs: untilMs } = this
     const entries: JournalEntry[] = untilMs === null ? [] : [{ kind: 'followed', untilMs }]
-    for (const { slices, due, redo, ...name } of this.#tables.values()) {
+    for (const { slices, due, redo, begun, ...name } of this.#tables.values()) {
       for (const slice of slices) entries.push({ kind: 'done', ...slice })
       for (const range of redo) entries.push({ kind: 'redo', ...name, ...range })
+      for (const slice of begun) entries.push({ kind: 'begun', ...slice })
       if (due !== null) entries.push({ kind: 'due', ...name, ...due })
     }
     return entries
@@ -179,10 +201,12 @@ export class Journal {
       // The rest of a redo has no points now. It must not overwrite those that come later.
       table.redo = table.redo.flatMap((range) => clipRanges(entry.ranges, range))
     } else if (entry.kind === 'redo') table.redo.push({ startNs: entry.startNs, endNs: entry.endNs })
+    else if (entry.kind === 'begun') table.begun.push(entry)
     else {
       replaceSlices(table.slices, entry)
       table.due?.ranges.splice(...placeOf(table.due.ranges, entry))
       table.redo = subtractRanges(table.redo, [entry])
+      table.begun = table.begun.flatMap((old) => subtractRanges([old], [entry]).map((rest) => ({ ...old, ...rest })))
     }
   }
 }

@@ -7,6 +7,9 @@
  *   3. Such an extent is written if the checksums prove that this overwrites and revives nothing. Otherwise it is a conflict.
  *   4. If the target has fewer values than were written, they are looked up again, so that the journal gets only what has arrived.
  *
+ * A cell is *uncertain* if a run was interrupted while it wrote there, and somebody may have deleted points since. A value that the target
+ * lacks may then be new or deleted, so such a cell is treated like a changed extent whose checksums prove nothing.
+ *
  * A first copy into an empty target therefore reads the source once, and only counts on the target.
  */
 
@@ -81,6 +84,9 @@ class BatchMerge {
   readonly #outcomes = new Map<MergeCell, CellOutcome>()
   /** The cells in which the target should now have a value for each one of the source. */
   readonly #written = new Map<MergeCell, Digest>()
+  readonly #uncertain = new Set<MergeCell>()
+  /** The target's, before the first write of this merge. */
+  #deleteMark: string | null | undefined
 
   constructor(batch: SliceBatch, options: MergeOptions) {
     this.#batch = batch
@@ -89,20 +95,24 @@ class BatchMerge {
     this.#recentBorders = [currentNs - RECENT_NS, currentNs, currentNs + RECENT_NS]
     this.#keptSinceNs = this.#kept.startNs
     const borders = [this.#keptSinceNs, ...this.#recentBorders]
-    const cellsOf = (slice: Slice) => planCells(slice, options.journal.extentsIn(slice), borders)
+    const cellsOf = (slice: Slice) => {
+      const edges = options.journal.begunIn(slice).flatMap(({ startNs, endNs }) => [startNs, endNs])
+      return planCells(slice, options.journal.extentsIn(slice), [...borders, ...edges])
+    }
     this.#cells = new Map(slicesOf(batch).map((slice) => [slice.measurement, cellsOf(slice)]))
   }
 
   async run(): Promise<DoneSlice[]> {
     const { target, rejected, signal } = this.#options
     const rejectedBefore = rejected.count
+    await this.#findUncertain()
     const cells = await this.#redo([...this.#cells.values()].flat())
     const isKnownEmpty = this.#cells.size > 1 && (await target.lacksShardGroups(this.#batch, signal))
-    const first = await this.#pass(cells, (cell) => (cell.extent ? 'sum' : this.#actionInGap(cell)), isKnownEmpty)
+    const first = await this.#pass(cells, (cell) => (this.#isGap(cell) ? this.#actionInGap(cell) : 'sum'), isKnownEmpty)
     // An extent that the source has lost stays in the journal, in case it comes back.
     const changed = cells.filter((cell) => {
       const { isSourceUnchanged, source } = first.get(cell)!
-      return cell.extent !== null && !isSourceUnchanged && source.checksum.count > 0 && !this.#isExpired(cell)
+      return !this.#isGap(cell) && !isSourceUnchanged && source.checksum.count > 0 && !this.#isExpired(cell)
     })
     const actions = new Map<MergeCell, CellAction>()
     for (const [cell, pass] of await this.#pass(changed, () => 'look up')) {
@@ -114,6 +124,25 @@ class BatchMerge {
     return slicesOf(this.#batch).map((slice) => this.#doneSlice(slice))
   }
 
+  async #findUncertain(): Promise<void> {
+    const { journal } = this.#options
+    const isResumed = slicesOf(this.#batch).some((slice) => journal.begunIn(slice).length > 0)
+    const mark = isResumed ? await this.#askDeleteMark() : null
+    for (const cell of [...this.#cells.values()].flat()) {
+      const isDeleted = journal.begunIn(cell).some(({ deleteMark }) => mark === null || deleteMark !== mark)
+      if ((isDeleted || cell.extent?.isUncertain) && !this.#isExpired(cell)) this.#uncertain.add(cell)
+    }
+  }
+
+  #askDeleteMark(): Promise<string | null> {
+    return this.#options.target.deleteMark(this.#batch.retentionPolicy, this.#options.signal)
+  }
+
+  /** Whether no run has written there, or nobody can have deleted what it wrote. */
+  #isGap(cell: MergeCell): boolean {
+    return cell.extent === null && !this.#uncertain.has(cell)
+  }
+
   /** Overwrites the ranges of `--redo`, and returns the cells that still need a comparison. */
   async #redo(cells: readonly MergeCell[]): Promise<MergeCell[]> {
     const { journal, source } = this.#options
@@ -122,7 +151,7 @@ class BatchMerge {
     const rest = cells.filter((cell) => !whole.has(cell))
     for (const cell of rest) {
       for (const range of clipRanges(journal.tableOf(cell).redo, cell))
-        await writeBatch(source.read({ ...cell, ...range, measurements: [cell.measurement] }), this.#options)
+        await this.#write(source.read({ ...cell, ...range, measurements: [cell.measurement] }), [{ ...cell, ...range }])
     }
     return rest
   }
@@ -136,22 +165,29 @@ class BatchMerge {
   async #decide(cell: MergeCell, pass: CellPass): Promise<CellAction | null> {
     const isContained = pass.agrees && pass.lacking.checksum.count === 0
     const winner = this.#options.winnerOf(cell)
+    const isCertain = !this.#uncertain.has(cell)
     if (!isContained) {
-      if (pass.isLackingNew) return 'add'
-      if (winner === 'source' || (await pass.mayOverwrite())) return 'update'
+      if (isCertain && pass.isLackingNew) return 'add'
+      if (winner === 'source' || (isCertain && (await pass.mayOverwrite()))) return 'update'
     }
     if (!isContained && winner === 'target') this.#options.onOverruled?.(cell)
-    if (isContained || winner === 'target')
-      this.#outcomes.set(cell, { extent: extentOf(pass.source), isComplete: true })
-    else this.#conflict(cell, cell.extent!)
+    if (isContained || winner === 'target') {
+      const isDropped = !isCertain && pass.shared.checksum.count === 0
+      this.#outcomes.set(cell, {
+        extent: { ...extentOf(pass.source)!, ...(isDropped && { isDropped }) },
+        isComplete: true,
+      })
+    } else {
+      const extent = cell.extent ?? withChecksum(extentOf(pass.source)!, NO_CHECKSUM)
+      this.#conflict(cell, isCertain ? extent : { ...extent, isUncertain: true })
+    }
     return null
   }
 
   /** The base stays without the source's contested values, so it matches neither side until they agree. */
   #conflict(cell: MergeCell, extent: Extent): void {
-    const { startNs, endNs } = extent
     this.#outcomes.set(cell, { extent, isComplete: false })
-    this.#options.onConflict({ retentionPolicy: cell.retentionPolicy, measurement: cell.measurement, startNs, endNs })
+    this.#options.onConflict(bareSlice({ ...cell, ...extent }))
   }
 
   #noteWritten(cell: MergeCell, pass: CellPass, action: CellAction): void {
@@ -176,7 +212,12 @@ class BatchMerge {
     for (const [cell, { shared, lacking }] of await this.#pass(doubtful, () => 'look up')) {
       const extent = this.#outcomes.get(cell)!.extent!
       if (shared.checksum.count >= extent.pointCount) continue
-      this.#outcomes.set(cell, { extent: withChecksum(extent, shared.checksum), isComplete: false })
+      const arrived = withChecksum(extent, shared.checksum)
+      if (this.#deleteMark && this.#deleteMark !== (await this.#askDeleteMark())) {
+        this.#conflict(cell, { ...arrived, isUncertain: true })
+        continue
+      }
+      this.#outcomes.set(cell, { extent: arrived, isComplete: false })
       if (!hasRejections())
         rejected.addCount('the target has acknowledged the value, but does not return it', lacking.checksum.count)
     }
@@ -205,7 +246,8 @@ class BatchMerge {
   #areInOneInterval(a: Extent, b: Extent): boolean {
     const borders = this.#recentBorders
     const isCut = borders.some((timeNs) => a.startNs < timeNs && timeNs < b.endNs)
-    return a.startNs >= borders[0] && !isCut && [a, b].every(({ checksum, isDropped }) => checksum && !isDropped)
+    const isPlain = ({ checksum, isDropped, isUncertain }: Extent) => checksum !== null && !isDropped && !isUncertain
+    return a.startNs >= borders[0] && !isCut && isPlain(a) && isPlain(b)
   }
 
   /** The time that the target's policy keeps at this moment. */
@@ -226,11 +268,28 @@ class BatchMerge {
     const passes = new Map(cells.map((cell) => [cell, new CellPass(cell, target, { signal, isKnownEmpty })]))
     if (cells.length === 0) return passes
     const actions = new Map(cells.map((cell) => [cell, actionOf(cell)]))
-    await writeBatch(this.#rowsToWrite(passes, actions), this.#options)
-    for (const [cell, action] of actions) {
-      if (action !== 'sum' && action !== 'look up') this.#noteWritten(cell, passes.get(cell)!, action)
-    }
+    const writing = cells.filter((cell) => actions.get(cell) !== 'sum' && actions.get(cell) !== 'look up')
+    await this.#write(this.#rowsToWrite(passes, actions), writing)
+    for (const cell of writing) this.#noteWritten(cell, passes.get(cell)!, actions.get(cell)!)
     return passes
+  }
+
+  /** The journal learns of these slices before the target gets their first row, as in write-ahead logging. */
+  #write(rows: AsyncIterable<SettledRows>, slices: readonly Slice[]): Promise<void> {
+    const begin = async (): Promise<void> => {
+      if (this.#deleteMark === undefined) this.#deleteMark = await this.#askDeleteMark()
+      const deleteMark = this.#deleteMark
+      this.#options.journal.begin(slices.map((slice) => ({ ...bareSlice(slice), deleteMark })))
+    }
+    async function* announced(): AsyncGenerator<SettledRows> {
+      let beginning: Promise<void> | undefined
+      for await (const each of rows) {
+        beginning ??= begin()
+        await beginning
+        yield each
+      }
+    }
+    return writeBatch(announced(), this.#options)
   }
 
   async *#rowsToWrite(
@@ -299,6 +358,10 @@ function splitByCell(columns: PointColumns, cells: readonly MergeCell[]): [Merge
     rowsOfCell.getOrInsertComputed(cell, () => []).push(row)
   }
   return Array.from(rowsOfCell, ([each, rows]) => [each, pickRows(columns, rows)])
+}
+
+function bareSlice({ retentionPolicy, measurement, startNs, endNs }: Slice): Slice {
+  return { retentionPolicy, measurement, startNs, endNs }
 }
 
 function weightOf(columns: PointColumns): number {

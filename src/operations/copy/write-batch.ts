@@ -30,6 +30,8 @@ export interface WriteOptions {
   readonly tally: WriteTally
   /** The oldest time that the target's policy accepts at this moment. Older rows are left out, and counted. Absent: it accepts all. */
   readonly keptSinceNs?: (() => bigint) | undefined
+  /** Called when rows are left out for that reason. */
+  readonly onExpired?: () => void
 }
 
 export async function writeBatch(rows: AsyncIterable<SettledRows>, options: WriteOptions): Promise<void> {
@@ -37,7 +39,9 @@ export async function writeBatch(rows: AsyncIterable<SettledRows>, options: Writ
   try {
     for await (const { columns: all, skipped } of rows) {
       const columns = keptSinceNs ? keepTimes(all, { ...ALL_TIME, startNs: keptSinceNs() }) : all
-      if (columns !== all) tally.expiredRowCount += filledRowCountOf(all) - filledRowCountOf(columns)
+      const expiredCount = columns === all ? 0 : filledRowCountOf(all) - filledRowCountOf(columns)
+      tally.expiredRowCount += expiredCount
+      if (expiredCount > 0) options.onExpired?.()
       await sink.write({ columns, skipped })
       tally.add(columns)
     }

@@ -23,6 +23,8 @@ export const DATABASE_COPIERS = {
   isRestoring: [],
   /** It counts the drops of one server. A restore into that server brings it back with the tokens' scopes. */
   generation: [],
+  /** It tells of the deletes on one server. */
+  deleteMark: [],
 } as const satisfies Record<keyof Database, readonly Copier[]>
 
 export const POLICY_COPIERS = {

@@ -42,7 +42,7 @@ export class CopyModel {
   target: Values = new Map()
   /** The places that the user has written or deleted on the target. No run may touch them. */
   readonly #guarded = new Set<string>()
-  /** The places that a whole run has found on both sides. Only there can a later one know that a value was deleted. */
+  /** The places that a run has written, or that a whole run has found on both sides. Only there can a later one know that a value was deleted. */
   readonly #copied = new Set<string>()
   /** The user has given up the source's values at these places. */
   readonly #waived = new Set<string>()
@@ -82,6 +82,7 @@ export class CopyModel {
       expect(found.get(key), `${key} has a value that the source has`).toBe(this.source.get(key) ?? 'none')
       expect(this.#guarded.has(key) && !isIn(redone, key), `the user's change of ${key} is undone`).toBe(false)
       this.#guarded.delete(key)
+      this.#copied.add(key)
     }
     this.target = found
     for (const [key, value] of this.source) {

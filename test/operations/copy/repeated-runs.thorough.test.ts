@@ -1,7 +1,7 @@
 /** Repeats `backfill run` between two of our servers, while either side changes. */
 
 import { execFileSync } from 'node:child_process'
-import { mkdtempDisposableSync } from 'node:fs'
+import { globSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -82,6 +82,51 @@ test.each([
   expect(await target.values()).toEqual([20, 21, 23])
   for (const flags of [[flag, range], []]) expect(await run(...flags)).toMatchObject({ exit: 0 })
   expect(await target.values()).toEqual(values)
+})
+
+/** Leaves the journal as a kill does that comes after the target has got the points. */
+function forgetDone(cwd: string): void {
+  const path = join(cwd, globSync('state/**/journal.jsonl', { cwd })[0])
+  const lines = readFileSync(path, 'utf8').split('\n')
+  writeFileSync(path, lines.filter((line) => !line.includes('"kind":"done"')).join('\n'))
+}
+
+test.each([
+  ['DELETE FROM temp WHERE time = 120s', [20, 21]],
+  ['DROP MEASUREMENT temp', []],
+  ['REPAIR temp DELETE WHERE v > 100', [20, 21]],
+])('what %s removes between a kill and the next run stays removed', async (statement, values) => {
+  const { target, cwd, run } = await openCopy(SPIKE)
+  await run()
+  forgetDone(cwd)
+  await target.ask(statement)
+  await expect.poll(target.values).toEqual(values)
+  for (const _ of [1, 2]) expect(await run()).toMatchObject({ exit: 7, undecided: [{ cause: 'changed' }] })
+  for (const flags of [['--keep-target', 'temp'], []]) expect(await run(...flags)).toMatchObject({ exit: 0 })
+  expect(await target.values()).toEqual(values)
+})
+
+test('a killed run resumes without a flag after a delete that has taken nothing of its own', async () => {
+  const { source, target, cwd, run } = await openCopy(SPIKE)
+  await run()
+  forgetDone(cwd)
+  await target.write('other v=1 60')
+  await target.ask('DELETE FROM other')
+  expect(await run()).toMatchObject({ exit: 0, points: 0 })
+  await source.write('temp v=19 70')
+  expect(await run()).toMatchObject({ exit: 0, points: 1 })
+})
+
+test('a follower says that it leaves out a point which is about to expire', async () => {
+  const { source, target, cwd, args } = await openCopy('temp v=1')
+  for (const side of [source, target])
+    await side.ask('ALTER RETENTION POLICY autogen ON demo DURATION 1h SHARD DURATION 1h')
+  await source.write(`temp v=2 ${Math.floor(Date.now() / 1000) - 3600 + 40}`)
+  const follower = spawnBin([...args, '--follow', '--interval', '100ms'], { cwd })
+  onTestFinished(() => void follower.kill())
+  let stderr = ''
+  follower.stderr.on('data', (text) => (stderr += text))
+  await expect.poll(() => stderr).toMatch(/not copied, because the policy demo\.autogen of the target no longer keeps/)
 })
 
 test('a first run overwrites no value of the target, unless --redo names it', async () => {
