@@ -5,11 +5,20 @@
  */
 
 import { chunk } from 'es-toolkit/array'
-import { isQuotable, type PointColumns, rangeAround, type TagSet, type TimeRange } from '../../engine/client.ts'
+import {
+  firstNotBelow,
+  isQuotable,
+  type PointColumns,
+  rangeAround,
+  type TagSet,
+  type TimeRange,
+} from '../../engine/client.ts'
 import { type Checksum, Digest, digestOf, findEdgeRows, isSameChecksum, NO_CHECKSUM } from '../rows/digest.ts'
 import { keepTimes, valueCountOf } from '../rows/keep-values.ts'
 import { printConditions, TAG_VALUE_COUNT_MAX } from '../rows/read-by-tags.ts'
+import { byStart, clipRanges, subtractRanges } from '../rows/time-ranges.ts'
 import { ValueSet } from '../rows/value-set.ts'
+import { pickRows } from '../transfer/pick-rows.ts'
 import type { Slice } from './batch.ts'
 import type { TargetTables } from './copy-target.ts'
 import type { Extent } from './journal.ts'
@@ -17,6 +26,33 @@ import type { Extent } from './journal.ts'
 export interface MergeCell extends Slice {
   /** Null for a gap. */
   readonly extent: Extent | null
+}
+
+/** The extents, and the gaps between them. The gaps are cut at the borders. */
+export function planCells(slice: Slice, extents: readonly Extent[], borders: readonly bigint[]): MergeCell[] {
+  let gaps = subtractRanges([slice], extents)
+  for (const timeNs of borders) {
+    const before = { startNs: slice.startNs, endNs: timeNs }
+    gaps = [...clipRanges(gaps, before), ...subtractRanges(gaps, [before])]
+  }
+  return [
+    ...gaps.map(({ startNs, endNs }) => ({ ...slice, startNs, endNs, extent: null })),
+    ...extents.map((extent) => ({ ...slice, startNs: extent.startNs, endNs: extent.endNs, extent })),
+  ].sort(byStart)
+}
+
+export function splitByCell(columns: PointColumns, cells: readonly MergeCell[]): [MergeCell, PointColumns][] {
+  const { timestamps, rowCount } = columns
+  const cellAt = (row: number) => cells[firstNotBelow((at) => cells[at].endNs, 0, cells.length, timestamps[row] + 1n)]
+  if (rowCount === 0) return []
+  let cell = cellAt(0)
+  if (keepTimes(columns, cell) === columns) return [[cell, columns]]
+  const rowsOfCell = new Map<MergeCell, number[]>()
+  for (let row = 0; row < rowCount; row++) {
+    if (timestamps[row] < cell.startNs || timestamps[row] >= cell.endNs) cell = cellAt(row)
+    rowsOfCell.getOrInsertComputed(cell, () => []).push(row)
+  }
+  return Array.from(rowsOfCell, ([each, rows]) => [each, pickRows(columns, rows)])
 }
 
 /** What one pass has found in a cell. */

@@ -15,7 +15,6 @@
 
 import {
   ALL_TIME,
-  firstNotBelow,
   floorToInterval,
   MINUTE_MS,
   NS_PER_MS,
@@ -26,10 +25,9 @@ import {
 import type { RejectedLines } from '../rejected-lines.ts'
 import { addChecksums, type Checksum, type Digest, NO_CHECKSUM } from '../rows/digest.ts'
 import { keepTimes } from '../rows/keep-values.ts'
-import { byStart, clipRanges, subtractRanges } from '../rows/time-ranges.ts'
-import { pickRows } from '../transfer/pick-rows.ts'
+import { clipRanges, subtractRanges } from '../rows/time-ranges.ts'
 import { type OpenBatch, type SettledRows, type Slice, type SliceBatch, slicesOf } from './batch.ts'
-import { CellPass, type MergeCell } from './cell.ts'
+import { CellPass, type MergeCell, planCells, splitByCell } from './cell.ts'
 import type { TargetSink, TargetTables } from './copy-target.ts'
 import type { DoneSlice, Extent, Journal } from './journal.ts'
 import { type WriteOptions, writeBatch } from './write-batch.ts'
@@ -331,33 +329,6 @@ class BatchMerge {
     }
     yield* lookUp()
   }
-}
-
-/** The extents, and the gaps between them. The gaps are cut at the borders. */
-function planCells(slice: Slice, extents: readonly Extent[], borders: readonly bigint[]): MergeCell[] {
-  let gaps = subtractRanges([slice], extents)
-  for (const timeNs of borders) {
-    const before = { startNs: slice.startNs, endNs: timeNs }
-    gaps = [...clipRanges(gaps, before), ...subtractRanges(gaps, [before])]
-  }
-  return [
-    ...gaps.map(({ startNs, endNs }) => ({ ...slice, startNs, endNs, extent: null })),
-    ...extents.map((extent) => ({ ...slice, startNs: extent.startNs, endNs: extent.endNs, extent })),
-  ].sort(byStart)
-}
-
-function splitByCell(columns: PointColumns, cells: readonly MergeCell[]): [MergeCell, PointColumns][] {
-  const { timestamps, rowCount } = columns
-  const cellAt = (row: number) => cells[firstNotBelow((at) => cells[at].endNs, 0, cells.length, timestamps[row] + 1n)]
-  if (rowCount === 0) return []
-  let cell = cellAt(0)
-  if (keepTimes(columns, cell) === columns) return [[cell, columns]]
-  const rowsOfCell = new Map<MergeCell, number[]>()
-  for (let row = 0; row < rowCount; row++) {
-    if (timestamps[row] < cell.startNs || timestamps[row] >= cell.endNs) cell = cellAt(row)
-    rowsOfCell.getOrInsertComputed(cell, () => []).push(row)
-  }
-  return Array.from(rowsOfCell, ([each, rows]) => [each, pickRows(columns, rows)])
 }
 
 function bareSlice({ retentionPolicy, measurement, startNs, endNs }: Slice): Slice {

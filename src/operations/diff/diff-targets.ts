@@ -20,6 +20,7 @@ import type { Target } from '../../client/target.ts'
 import { formatDay } from '../../client/text/format-number.ts'
 import { ALL_TIME, intersection, type PointColumns, type TimeRange } from '../../engine/client.ts'
 import { definitionsOf, listViews } from '../backfill/list-views.ts'
+import { runSteps, type StepCall } from '../copy/run-steps.ts'
 import type { ProgressSink } from '../progress.ts'
 import type { RateLimiter } from '../rate-limiter.ts'
 import { Digest, type RowDigest } from '../rows/digest.ts'
@@ -148,11 +149,20 @@ class Diff {
   readonly #b: SideReader
   readonly #options: DiffOptions
   readonly #window: TimeRange
-  /** Number of shard groups of both sides that are compared, and of all. */
-  #doneCount = 0
-  #totalCount = 0
   #readCount = 0
+  /** For the progress. */
+  #place = 'metadata'
   #hasMeasurement = false
+  readonly #phase = {
+    phase: 'compare',
+    unit: 'slices',
+    details: () => [
+      { name: 'rows', value: this.#readCount },
+      { name: 'differences', value: this.differences.length },
+      ...(this.retryCount === 0 ? [] : [{ name: 'retries', value: this.retryCount }]),
+      { name: 'at', value: this.#place },
+    ],
+  } as const
 
   constructor(a: Target, b: Target, options: DiffOptions) {
     const { signal, limiterOf, startNs, endNs, databaseAtB: databaseAs } = options
@@ -171,12 +181,16 @@ class Diff {
       throw new ClientError('missing', `neither side has the measurement ${measurement}`)
     }
     if (level === 'metadata') return
-    this.#totalCount = this.tables.reduce((sum, { ranges: [a, b] }) => sum + a.length + b.length, 0)
-    for (const table of this.tables) {
-      await this.#countExpired(table)
-      await this.#diffTable(table)
-      this.#doneCount += table.ranges[0].length + table.ranges[1].length
-    }
+    const steps = this.tables.map((table) => ({
+      size: table.ranges[0].length + table.ranges[1].length,
+      run: async ({ onProgress }: StepCall) => {
+        this.#place = nameOf(table.table)
+        await this.#countExpired(table)
+        await this.#diffTable(table, onProgress)
+        return []
+      },
+    }))
+    await runSteps(steps, { ...this.#options, ...this.#phase, jobCount: 1 })
   }
 
   /** Call it after `run`. */
@@ -260,7 +274,7 @@ class Diff {
     const isRead = this.#options.level !== 'metadata'
     const ranges = await this.#both(async (reader) => (isRead ? await reader.rangesOf(table, types, this.#window) : []))
     this.tables.push({ table, fields, types, ranges, kept: intersection(this.#window, expired.keptRange(table)) })
-    this.#report('metadata', 0)
+    this.#options.progress.update({ ...this.#phase, done: 0, total: null, details: this.#phase.details() })
   }
 
   #addPart(table: DiffTable, range: TimeRange, rowCount: number | null, fields: ListedFieldTypes): void {
@@ -277,13 +291,16 @@ class Diff {
     addRows(isDeepStrictEqual(a, b) ? this.rowCounts : this.expiredCounts, [a, b])
   }
 
-  async #diffTable({ table, fields, types, ranges, kept }: TableToCompare): Promise<void> {
+  async #diffTable(
+    { table, fields, types, ranges, kept }: TableToCompare,
+    onFraction: StepCall['onProgress'],
+  ): Promise<void> {
     const doneCounts = [0, 0]
     const [daysA, daysB] = await this.#both((reader, side) => {
       const onProgress = (doneCount: number, rowCount: number): void => {
         doneCounts[side] = doneCount
         this.#readCount += rowCount
-        this.#report(nameOf(table), doneCounts[0] + doneCounts[1])
+        onFraction((doneCounts[0] + doneCounts[1]) / (ranges[0].length + ranges[1].length))
       }
       return readDays(reader, { table, types, ranges: clipRanges(ranges[side], kept), onProgress })
     })
@@ -332,22 +349,6 @@ class Diff {
 
   #note(level: TargetDifference['level'], place: string, a: string | null, b: string | null): void {
     this.differences.push({ level, place, a, b })
-  }
-
-  #report(what: string, doneCount: number): void {
-    const isKnown = this.#totalCount > 0
-    this.#options.progress.update({
-      phase: 'compare',
-      done: this.#doneCount + doneCount,
-      total: isKnown ? this.#totalCount : null,
-      unit: 'slices',
-      details: [
-        { name: 'rows', value: this.#readCount },
-        { name: 'differences', value: this.differences.length },
-        ...(this.retryCount === 0 ? [] : [{ name: 'retries', value: this.retryCount }]),
-        { name: 'at', value: what },
-      ],
-    })
   }
 
   async #both<T>(read: (reader: SideReader, side: 0 | 1) => Promise<T>): Promise<[T, T]> {
