@@ -2,9 +2,9 @@
 
 import { type Json, parseJson } from '../../src/client/codec/parse-bind-params.ts'
 import type { Identity } from '../../src/daemon/auth/identity.ts'
+import type { TableField, TableType } from '../../src/daemon/http/encode/table-events.ts'
 import type { CommonRequest } from '../../src/daemon/http/send-events.ts'
 import { sqlTable } from '../../src/daemon/http/v3/sql-table.ts'
-import type { TableField, TableType } from '../../src/daemon/http/v3/table-events.ts'
 import { type Column, isValid } from '../../src/engine/index.ts'
 import { queryRequestOf, type TestEngine } from '../engine/open-test-engine.ts'
 

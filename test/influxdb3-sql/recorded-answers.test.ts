@@ -1,7 +1,7 @@
 /** The statements in SQL among the recorded answers of InfluxDB 3 Core 3.12.4. */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { TableField, TableType } from '../../src/daemon/http/v3/table-events.ts'
+import type { TableField, TableType } from '../../src/daemon/http/encode/table-events.ts'
 import { readRecorded } from '../daemon/http/v3/open-plant.ts'
 import { openTestEngine, type TestEngine } from '../engine/open-test-engine.ts'
 import { askTable } from './ask-table.ts'

@@ -5,7 +5,7 @@
 
 import type { QueryEvent } from '../../engine/index.ts'
 import { HyperbyteError } from '../../engine/index.ts'
-import type { TableEvent } from './v3/table-events.ts'
+import type { TableEvent } from './encode/table-events.ts'
 
 export async function* limitRows(events: AsyncIterable<QueryEvent>, rowCountMax: number): AsyncIterable<QueryEvent> {
   let remainingCount = rowCountMax

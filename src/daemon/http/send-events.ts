@@ -15,6 +15,7 @@ import { refusalOfBug, refusalOfError, refusalOfStatement } from '../clients/ref
 import type { SlowClients } from '../limits/slow-clients.ts'
 import { type ResponseChunk, reuse } from './encode/response-buffer.ts'
 import type { ResultEncoder } from './encode/result-encoder.ts'
+import type { TableEvent } from './encode/table-events.ts'
 import type { Exchange } from './exchange.ts'
 import { panelOf } from './grafana-panel.ts'
 import { GzipMember } from './gzip-member.ts'
@@ -22,7 +23,6 @@ import type { QueryParameters } from './routes/query-parameters.ts'
 import type { ServerContext } from './server-context.ts'
 import { StatementLog } from './statement-log.ts'
 import { STATUS_OF_ERROR } from './status-of-error.ts'
-import type { TableEvent } from './v3/table-events.ts'
 import { waitForClient } from './wait-for-client.ts'
 
 /** Undefined: that of the cluster. */

@@ -16,7 +16,7 @@ import {
   unescapeColumn,
 } from '../../engine/index.ts'
 import { columnOf } from './encode/frames-of-chunk.ts'
-import type { TableEvent, TableType } from './v3/table-events.ts'
+import type { TableEvent, TableType } from './encode/table-events.ts'
 
 const TYPES = {
   bool: { kind: 'boolean' },

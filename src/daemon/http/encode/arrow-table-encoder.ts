@@ -16,10 +16,10 @@ import {
   TimestampNanosecond,
 } from 'apache-arrow'
 import { type Column, sliceColumn } from '../../../engine/index.ts'
-import type { TableChunk, TableEvent, TableField, TableType } from '../v3/table-events.ts'
 import { ARROW_TYPES, columnData, PieceSink } from './arrow-data.ts'
 import { ARROW } from './encoder-of.ts'
 import type { ResultEncoder } from './result-encoder.ts'
+import type { TableChunk, TableEvent, TableField, TableType } from './table-events.ts'
 
 /** Flight's clients for JavaScript, Go and C# refuse a message of more than 4 MiB. */
 const BATCH_BYTES_MAX = 2_000_000

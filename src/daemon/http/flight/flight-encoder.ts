@@ -2,7 +2,7 @@
 
 import { delimited } from '../../../client/codec/protobuf.ts'
 import { ArrowTableEncoder } from '../encode/arrow-table-encoder.ts'
-import type { TableEvent } from '../v3/table-events.ts'
+import type { TableEvent } from '../encode/table-events.ts'
 import { encodeGrpcMessage, GRPC_TYPE } from './grpc-exchange.ts'
 
 /** The numbers of FlightData's fields. */

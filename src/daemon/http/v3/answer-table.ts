@@ -4,13 +4,13 @@ import { isObject, type Json, NumberText } from '../../../client/codec/parse-bin
 import { HyperbyteError } from '../../../engine/index.ts'
 import { type Identity, tagOf } from '../../auth/identity.ts'
 import type { ResultEncoder } from '../encode/result-encoder.ts'
+import type { TableEvent } from '../encode/table-events.ts'
 import type { Exchange } from '../exchange.ts'
 import { withinLimit } from '../limit-rows.ts'
 import { sendEvents, withRequest } from '../send-events.ts'
 import type { ServerContext } from '../server-context.ts'
 import { findBucketNamed } from '../v2/bucket-parameter.ts'
 import { influxqlTable } from './influxql-table.ts'
-import type { TableEvent } from './table-events.ts'
 
 export interface TableQuery {
   readonly language: 'sql' | 'influxql'

@@ -18,9 +18,9 @@ import {
 } from '../../../engine/index.ts'
 import type { Identity } from '../../auth/identity.ts'
 import { authorizerOf } from '../../auth/query-authorizer.ts'
+import type { TableEvent, TableField } from '../encode/table-events.ts'
 import type { CommonRequest } from '../send-events.ts'
 import type { ServerContext } from '../server-context.ts'
-import type { TableEvent, TableField } from './table-events.ts'
 
 /** A field of the table, and where a frame has its values. */
 interface FrameField extends TableField {

@@ -1,7 +1,7 @@
 /** Prints the cells of a table as InfluxDB 3 does in JSON, CSV and its `pretty` format. Pure. */
 
 import { type Column, DAY_NS, isValid, printTime, SECOND_NS, zoneOffsetOf } from '../../../engine/index.ts'
-import type { TableField, TableType } from './table-events.ts'
+import type { TableField, TableType } from '../encode/table-events.ts'
 
 /** Returns null for a missing value. */
 export type CellPrinter = (row: number) => string | null

@@ -14,9 +14,9 @@ import type { CoreValue } from '../../../influxdb3-sql/types/value.ts'
 import { type Identity, tagOf } from '../../auth/identity.ts'
 import { databaseAuthorizerOf } from '../../auth/query-authorizer.ts'
 import { columnOf } from '../encode/frames-of-chunk.ts'
+import type { TableEvent, TableType } from '../encode/table-events.ts'
 import type { CommonRequest } from '../send-events.ts'
 import type { ServerContext } from '../server-context.ts'
-import type { TableEvent, TableType } from './table-events.ts'
 
 /** The limit of `date_bin_gapfill` when `max-select-buckets` sets none. */
 const BUCKET_COUNT_MAX = 1_000_000

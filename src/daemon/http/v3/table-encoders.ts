@@ -4,8 +4,8 @@ import { csvQuoter } from '../../../engine/client.ts'
 import { HyperbyteError } from '../../../engine/index.ts'
 import { PIECE_BYTES } from '../encode/response-buffer.ts'
 import type { ResultEncoder } from '../encode/result-encoder.ts'
+import type { TableEvent, TableField } from '../encode/table-events.ts'
 import { cellPrinters } from './print-cells.ts'
-import type { TableEvent, TableField } from './table-events.ts'
 
 type Cells = readonly (string | null)[]
 

@@ -1,5 +1,5 @@
 /**
- * The answer to a query of an InfluxDB 3 client, in either language: one table with a fixed schema. The schema comes first, also without
+ * One table with a fixed schema: the answer to an InfluxDB 3 client, or to `/sql` in Arrow. The schema comes first, also without
  * rows. A failure is thrown, before or after it. The formats of the HTTP routes and Arrow Flight encode these events.
  */
 
