@@ -16,6 +16,7 @@ import {
   HOME,
   idOf,
   metaOf,
+  ORG,
   SCRIPT,
   SHED,
   TOKENS,
@@ -224,6 +225,23 @@ test('a block with a wrong checksum in a backup of InfluxDB 2 stops the restore 
   folderWith({ ...(await backupOf(STAMP, undefined, 'plain')), [`${STAMP}.2.tar`]: tar }, join(cwd, 'saved'))
   for (const flag of ['', '--full']) await fail(`influx restore saved ${flag}`, 1, 'a block has a wrong checksum')
   expect(await sums('first', 'home', 'shed')).toEqual(['', 404, 404])
+})
+
+test('a new bucket keeps its name and ID, although it is stored under the same names as the bucket of the backup', async () => {
+  const { cwd, get, sums, succeed } = await openServer({ ...INIT, BUCKET: 'first' })
+  // InfluxDB's bucket `shed` was renamed between two backups.
+  const bolt = boltOf(catalogWith({ bucketsv1: { [SHED]: { name: 'barn', orgID: ORG } } }))
+  folderWith(await backupOf(STAMP, [SHED], 'plain'), join(cwd, 'older'))
+  folderWith({ ...(await backupOf(STAMP, [SHED], 'plain')), [`${STAMP}.bolt`]: bolt }, join(cwd, 'newer'))
+  const idOfBucket = async (name: string) => (await get(`buckets?name=${name}`)).buckets[0].id
+  await succeed('influx restore newer; influx restore older')
+  expect(await sums('barn', 'shed')).toEqual(['1', '1'])
+  expect([await idOfBucket('barn'), await idOfBucket('shed')]).toEqual([SHED, expect.not.stringMatching(SHED)])
+
+  await succeed(`influx bucket update -i ${SHED} -n kept; influx backup saved -b kept; influx bucket delete -n kept`)
+  await succeed('influx restore saved -b kept --new-bucket barn')
+  expect(await sums('barn', 'kept')).toEqual(['1', 404])
+  expect(await idOfBucket('barn')).not.toBe(SHED)
 })
 
 test('an old backup of InfluxDB 2 restores its buckets without their expired points', async () => {

@@ -81,11 +81,16 @@ export async function prepareTarget(
     }
     for (const database of group) await create(target, database, begun)
     for (const database of group) {
-      leftOut.push(...(await nameBuckets(database, { isReplaced: replaced.includes(database.name), ...naming })))
+      const named = options.isNewBucket ? withoutAliases(database) : database
+      leftOut.push(...(await nameBuckets(named, { isReplaced: replaced.includes(database.name), ...naming })))
       await target.grantOn(database.name, [...grants, ...returnedGrantsOf(begun)])
     }
   }
   return { begun, leftOut }
+}
+
+function withoutAliases(database: Database): Database {
+  return { ...database, retentionPolicies: database.retentionPolicies.map(({ alias: _, ...policy }) => policy) }
 }
 
 async function create(target: TargetDatabases, database: Database, begun: Begun): Promise<void> {

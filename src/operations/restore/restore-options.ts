@@ -67,6 +67,8 @@ export interface RestoreRowsOptions extends Omit<RestoreDirectoryOptions, 'into'
   readonly areTasksCarried?: boolean
   /** The caller gives users their privileges afterwards. */
   readonly areGrantsCarried?: boolean
+  /** The target's bucket is a copy with its own name and ID, even if it is stored under the same names as that of the backup. */
+  readonly isNewBucket?: boolean
   readonly openCheckpoint: () => Promise<Checkpoint>
   /** Copies databases that the restore is about to replace; resolves with the place of the copy. Only `replace` needs this and the next two. */
   readonly safeguard?: (databases: readonly string[]) => Promise<string>

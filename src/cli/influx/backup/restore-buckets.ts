@@ -223,6 +223,7 @@ async function writeRows(
     emptyDatabases,
     areTasksCarried: isFull,
     areGrantsCarried: true,
+    isNewBucket: renames.database !== null,
     withEngine: withStagedEngine,
     openCheckpoint: checkpointsOf(target),
   }).catch((error) => {
