@@ -1,7 +1,7 @@
 /**
  * One generated history of a backfill: both sides change at random, between runs that are killed, lose responses, follow, and decide with
  * `--redo` and `--keep-target`. `copy-model.ts` judges each command. A kill ends the run at a random request, and puts the journal back to
- * what it was at that moment.
+ * what it was at that moment. In some histories, the switch or `influx restore` makes the first copy (`first-copies.ts`).
  */
 
 import { existsSync, mkdtempDisposableSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -11,6 +11,7 @@ import { gunzipSync } from 'node:zlib'
 import { expect } from 'vitest'
 import { ClientError } from '../../../src/client/client-error.ts'
 import type { HttpClient } from '../../../src/client/http-client.ts'
+import { listDatabases } from '../../../src/client/list-schema.ts'
 import { runStatement } from '../../../src/client/run-statement.ts'
 import { ALL_TIME, HOUR_NS, NS_PER_MS } from '../../../src/engine/client.ts'
 import { backfillDatabases } from '../../../src/operations/backfill/backfill-databases.ts'
@@ -31,17 +32,23 @@ import { diffTargets } from '../../../src/operations/diff/diff-targets.ts'
 import { NO_PROGRESS } from '../../../src/operations/progress.ts'
 import { RejectedLines } from '../../../src/operations/rejected-lines.ts'
 import { openTestClient } from '../../client/open-test-client.ts'
+import { SETUP } from '../../conformance/influxd-2.ts'
 import { Random } from '../../support/random.ts'
+import { stopServed } from '../../support/serve-bin.ts'
+import { mockVersion2, type Responses } from '../backfill/files/mock-version2.ts'
 import { openStandIn } from '../backfill/influxdb3/stand-in.ts'
-import { type Files, folderWith, metaDb, portable, WEEK_NS } from '../influx-files/make-influx-files.ts'
-import { tsmFile } from '../influx-files/shard/write-files.ts'
 import { CopyModel, keyOf, type Place, placeOf, type Values } from './copy-model.ts'
+import { type FirstCopy, restoreWithFaults, switchWithKills } from './first-copies.ts'
+import { backupOf, directoryOf, updateFolder, version2BackupOf, version2ResponsesOf } from './influx-sources.ts'
 
-export const SOURCE_KINDS = ['server', 'core', 'directory', 'backup'] as const
+/** How the values of the source become files, for the kinds that have files. */
+const FILES_OF = { directory: directoryOf, backup: backupOf, switch: directoryOf, restore: version2BackupOf }
+
+export type HistoryKind = 'server' | 'core' | 'version2' | keyof typeof FILES_OF
 
 export interface HistorySetting {
   readonly seed: number
-  readonly kind: (typeof SOURCE_KINDS)[number]
+  readonly kind: HistoryKind
   readonly sourceUrl: string
   readonly targetUrl: string
 }
@@ -49,27 +56,31 @@ export interface HistorySetting {
 const STEP_COUNT = 30
 const KILLED = new Error('killed')
 const PACE = { ...DEFAULT_PACE, slicePointCount: 12 }
+const WITH_TOKEN = { credentials: { kind: 'token', token: SETUP.token } } as const
 const MEASUREMENTS = ['cpu', 'mem']
-const SHARD_IDS = [2, 3, 4]
 const OLD_TIMES = Array.from({ length: 24 }, (_, i) => BigInt(i + 1) * 20n * HOUR_NS)
 
 /** Resolves with the number of slices that runs have left to the user. */
 export async function runHistory(setting: HistorySetting): Promise<number> {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'hyperbyte-copies-'))
   await using source = await openTestClient(setting.sourceUrl)
-  await using target = await openTestClient(setting.targetUrl)
   const timesInFiles = () => OLD_TIMES.slice(0, 12)
   const isShown = (database: string) => database === `core${setting.seed}`
   await using core = await openStandIn(setting.sourceUrl, { fileCountMax: 5, timesInFiles, isShown })
-  const sourceUrl = setting.kind === 'core' ? core.url : setting.sourceUrl
-  return await new History({ ...setting, sourceUrl }, folder.path, source, target).run()
+  const version2 = setting.kind === 'version2' ? await mockVersion2({}) : null
+  const sourceUrl = setting.kind === 'core' ? core.url : (version2?.url ?? setting.sourceUrl)
+  return await new History({ ...setting, sourceUrl }, folder.path, source, version2?.responses).run()
 }
 
 class History {
   readonly #setting: HistorySetting
   readonly #folder: string
   readonly #source: HttpClient
-  readonly #target: HttpClient
+  /** The responses of a running InfluxDB 2.x. */
+  readonly #responses: Responses | undefined
+  /** A switch makes a server of its own. */
+  #targetUrl: string
+  #target!: HttpClient
   readonly #random: Random
   readonly #database: string
   readonly #state: StateDirectory
@@ -84,11 +95,12 @@ class History {
   /** A killed run leaves these to the next one. */
   #redone: readonly MeasurementRange[] = []
 
-  constructor(setting: HistorySetting, folder: string, source: HttpClient, target: HttpClient) {
+  constructor(setting: HistorySetting, folder: string, source: HttpClient, responses?: Responses) {
     this.#setting = setting
     this.#folder = folder
     this.#source = source
-    this.#target = target
+    this.#responses = responses
+    this.#targetUrl = setting.targetUrl
     this.#random = Random.scattered(setting.seed)
     this.#database = `${setting.kind}${setting.seed}`
     this.#state = new StateDirectory(join(folder, 'state'))
@@ -99,8 +111,9 @@ class History {
 
   async run(): Promise<number> {
     const isServer = this.#isServer
-    using _lock = { [Symbol.dispose]: this.#state.lock() }
-    if (isServer) await runStatement(this.#source, `CREATE DATABASE ${this.#database} WITH NAME rp`)
+    await using stack = new AsyncDisposableStack()
+    stack.defer(this.#state.lock())
+    if (isServer) await runStatement(this.#source, `CREATE DATABASE ${this.#database}`)
     const steps = {
       source: () => this.#writeSource(this.#newValues(1 + this.#random.below(6))),
       'own points': () => this.#writeTarget(this.#newValues(3, 'own')),
@@ -120,6 +133,7 @@ class History {
     }
     try {
       await this.#writeSource(this.#newValues(60))
+      await this.#openTarget(stack)
       if (this.#random.chance(0.5) && !this.#isPeaceful) await this.#backfill({}, 'kill')
       await this.#backfill()
       for (let count = 0; count < STEP_COUNT; count++) {
@@ -137,6 +151,47 @@ class History {
       throw new Error(`${this.#database} has failed after:\n${this.#log.join('\n')}\n${error}`, { cause: error })
     }
     return this.#openCount
+  }
+
+  async #openTarget(stack: AsyncDisposableStack): Promise<void> {
+    const { kind } = this.#setting
+    const copy: FirstCopy = {
+      folder: this.#folder,
+      sourceFolder: this.#sourceFolder,
+      random: this.#random,
+      log: (line) => this.#log.push(line),
+      changeSource: () => this.#delete('source').then(() => this.#writeSource(this.#newValues(6))),
+    }
+    if (kind === 'switch')
+      this.#targetUrl = stack.adopt(
+        await switchWithKills(copy),
+        async (each) => void (await stopServed(each, 'SIGKILL')),
+      ).url
+    this.#target = stack.use(await openTestClient(this.#targetUrl))
+    if (kind === 'restore') await this.#restore(copy)
+    else if (kind !== 'switch') return
+    const expected = new Map([...this.#model.source, ...this.#model.target])
+    expect(await this.#readTarget(), 'the first copy has the source, and each acknowledged point').toEqual(expected)
+    this.#model.judge(expected, { isWhole: false, open: [], redone: [], kept: [] })
+  }
+
+  async #restore(copy: FirstCopy): Promise<void> {
+    const writeTarget = async () => {
+      const values = this.#newValues(2, 'own')
+      try {
+        await this.#write(this.#target, values)
+        this.#model.writeOnTarget(values)
+      } catch (error) {
+        // The bucket does not exist yet.
+        if (!(error instanceof ClientError && error.kind === 'missing')) throw error
+      }
+    }
+    const onDeleted = () => this.#model.deleteOnTarget([...this.#model.target.keys()])
+    await restoreWithFaults({ ...copy, targetUrl: this.#targetUrl, bucket: this.#database, writeTarget, onDeleted })
+  }
+
+  get #sourceFolder(): string {
+    return join(this.#folder, 'influxdb')
   }
 
   get #isServer(): boolean {
@@ -166,7 +221,7 @@ class History {
       const { measurement, host, field, timeNs } = placeOf(key)
       return `${measurement},host=${host} ${field}=${value} ${timeNs}`
     })
-    const place = { database: this.#database, retentionPolicy: 'rp', precision: 'ns', isCompressed: false }
+    const place = { database: this.#database, retentionPolicy: 'autogen', precision: 'ns', isCompressed: false }
     await server.write({ ...place, body: Buffer.from(lines.join('\n')) })
   }
 
@@ -202,46 +257,24 @@ class History {
     await runStatement(side === 'source' ? this.#source : this.#target, text, { database: this.#database })
   }
 
-  /** A shard's file changes its name only when its values change. */
   async #writeFiles(): Promise<void> {
-    const shards = SHARD_IDS.map((id) => {
-      const own = [...this.#model.source]
-        .map(([key, value]) => ({ ...placeOf(key), value }))
-        .filter(({ timeNs }) => (timeNs - 1n) / WEEK_NS === BigInt(id - 2))
-        .sort((a, b) => Number(a.timeNs - b.timeNs))
-      const byKey = Map.groupBy(own, ({ measurement, host, field }) => `${measurement},host=${host}#!~#${field}`)
-      const keys = Array.from(byKey, ([key, points]) => ({
-        key,
-        type: 'float' as const,
-        blocks: [points.map(({ timeNs, value }) => [timeNs, value] as const)],
-      }))
-      return [id, tsmFile(keys)] as const
-    })
-    const meta = metaDb({ [this.#database]: SHARD_IDS })
-    const name = '000000001-000000001.tsm'
-    const archives = Object.fromEntries(shards.map(([id, file]) => [`${this.#database}/${id}`, { [name]: file }]))
-    const files: Files =
-      this.#setting.kind === 'backup'
-        ? await portable('20260105T020000Z', meta, archives)
-        : Object.fromEntries([
-            ['meta/meta.db', meta],
-            ['wal/.keep', ''],
-            ...shards.map(([id, file]) => [`data/${this.#database}/rp/${id}/${name}`, file]),
-          ])
-    const folder = join(this.#folder, 'influxdb')
-    const isChanged = ([path, bytes]: [string, string | Buffer]) =>
-      !existsSync(join(folder, path)) || !readFileSync(join(folder, path)).equals(Buffer.from(bytes))
-    folderWith(Object.fromEntries(Object.entries(files).filter(isChanged)), folder)
+    const [database, values] = [this.#database, this.#model.source]
+    if (this.#responses) Object.assign(this.#responses, await version2ResponsesOf(database, values))
+    else updateFolder(this.#sourceFolder, await FILES_OF[this.#setting.kind as keyof typeof FILES_OF](database, values))
   }
 
-  #sourceAddress(connect = (url: string) => openTestClient(url)): SourceAddress {
+  #sourceAddress(connect = (url: string) => this.#connect(url)): SourceAddress {
     if (this.#isServer) return { address: this.#setting.sourceUrl, connect, confirmAllFiles: async () => {} }
-    return { address: join(this.#folder, 'influxdb'), isExpiredKept: true }
+    return this.#responses ? { address: this.#setting.sourceUrl, connect } : { address: this.#sourceFolder }
+  }
+
+  #connect(url: string): Promise<HttpClient> {
+    return openTestClient(url, this.#responses && url === this.#setting.sourceUrl ? WITH_TOKEN : {})
   }
 
   /** `onStep` is called before and after each write, and for each part of a read. It may throw. */
   async #openFaulty(url: string, onStep: () => void): Promise<HttpClient> {
-    const client = await openTestClient(url)
+    const client = await this.#connect(url)
     const [write, read] = [client.writeColumns.bind(client), client.readColumns.bind(client)]
     client.writeColumns = async (call) => {
       onStep()
@@ -262,6 +295,13 @@ class History {
         if (String(call.body).includes('SELECT *')) onStep()
       }
     }
+    const download = client.readApi.bind(client)
+    client.readApi = async function* (path, ...rest) {
+      for await (const piece of download(path, ...rest)) {
+        yield piece
+        if (/shards\/\d+$/.test(path)) onStep()
+      }
+    }
     return client
   }
 
@@ -279,7 +319,8 @@ class History {
       end.signal.throwIfAborted()
       if (--stepsLeft !== 0) return
       if (fault === 'lose') throw new ClientError('unreachable', 'the connection broke')
-      journal = readFileSync(path)
+      // A first run downloads the shards of a 2.x for its plan, before it has a journal.
+      journal = existsSync(path) ? readFileSync(path) : null
       end.abort(KILLED)
       throw KILLED
     }
@@ -298,7 +339,7 @@ class History {
     const rejected = new RejectedLines(null)
     const open = { hosts: null, dataDir: null }
     const outcome = await this.#withFault(state, fault, (connect, signal) => {
-      const target = { ...open, open: () => connect(this.#setting.targetUrl) }
+      const target = { ...open, open: () => connect(this.#targetUrl) }
       const sides = { state, source: this.#sourceAddress(connect), target, databases: [this.#database] }
       // A follower is stopped when it says that it has caught up, or that it cannot.
       const stop = (text: string) => /caught up|left out/.test(text) && changes.follow && ended.abort(KILLED)
@@ -334,7 +375,9 @@ class History {
 
   async #readTarget(): Promise<Values> {
     const values: Values = new Map()
-    const text = 'SELECT * FROM rp./cpu|mem/ GROUP BY *'
+    // The first run may have been killed while it made its plan.
+    if (!(await listDatabases(this.#target)).includes(this.#database)) return values
+    const text = 'SELECT * FROM autogen./cpu|mem/ GROUP BY *'
     for (const { name, tags, columns, values: rows } of await runStatement(this.#target, text, {
       database: this.#database,
     })) {
@@ -352,7 +395,7 @@ class History {
     const { verification } = await verifyDatabases({
       state: this.#state,
       source: this.#sourceAddress(),
-      openTarget: () => openTestClient(this.#setting.targetUrl),
+      openTarget: () => openTestClient(this.#targetUrl),
       window: ALL_TIME,
       sample: 1,
       jobCount: this.#jobCount,

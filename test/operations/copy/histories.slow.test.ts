@@ -3,7 +3,18 @@ import { openServerFor } from '../../daemon/http/open-test-server.ts'
 import { openTestEngine } from '../../engine/open-test-engine.ts'
 import { repetitions, scaleTimeout } from '../../support/repetitions.ts'
 import { seedsFrom } from '../../support/seed.ts'
-import { runHistory, SOURCE_KINDS } from './copy-history.ts'
+import { type HistoryKind, runHistory } from './copy-history.ts'
+
+/** The stand-in for InfluxDB 3 Core makes each query twice as slow. A switch and a restore start up to three processes. */
+const COUNTS = {
+  server: { short: 4, long: 100 },
+  core: { short: 2, long: 100 },
+  version2: { short: 2, long: 100 },
+  directory: { short: 2, long: 100 },
+  backup: { short: 2, long: 100 },
+  switch: { short: 1, long: 50 },
+  restore: { short: 1, long: 50 },
+} satisfies Record<HistoryKind, object>
 
 const stack = new AsyncDisposableStack()
 let urls: { sourceUrl: string; targetUrl: string }
@@ -18,14 +29,12 @@ beforeAll(async () => {
 
 afterAll(() => stack.disposeAsync())
 
-test.each(SOURCE_KINDS)(
-  'from a %s, each run copies a value or names its time, and undoes no change of the target',
+test.each(Object.keys(COUNTS) as HistoryKind[])(
+  '%s: each run copies a value or names its time, and undoes no change of the target',
   { timeout: scaleTimeout(120_000) },
   async (kind) => {
     let openCount = 0
-    // The stand-in for InfluxDB 3 Core makes each query twice as slow.
-    for (const seed of seedsFrom(1, repetitions({ short: kind === 'core' ? 2 : 5, long: 100 })))
-      openCount += await runHistory({ seed, kind, ...urls })
+    for (const seed of seedsFrom(1, repetitions(COUNTS[kind]))) openCount += await runHistory({ seed, kind, ...urls })
     expect(openCount).toBeGreaterThan(0)
   },
 )

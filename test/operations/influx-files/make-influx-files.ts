@@ -50,14 +50,19 @@ export function metaDb(
 }
 
 /** `archives`: the files of each `DATABASE/ID`. */
-export async function portable(stamp: string, meta: Buffer, archives: Record<string, Files>): Promise<Files> {
+export async function portable(
+  stamp: string,
+  meta: Buffer,
+  archives: Record<string, Files>,
+  policy = 'rp',
+): Promise<Files> {
   const files: Record<string, Buffer | string> = { [`${stamp}.meta`]: message(1, meta) }
   const listed = []
   for (const [shard, content] of Object.entries(archives)) {
     const [database, id] = shard.split('/')
     const fileName = `${stamp}.s${id}.tar.gz`
-    files[fileName] = gzipSync(await tarOf(content, `${database}/rp/${id}/`))
-    listed.push({ database, policy: 'rp', shardID: Number(id), fileName })
+    files[fileName] = gzipSync(await tarOf(content, `${database}/${policy}/${id}/`))
+    listed.push({ database, policy, shardID: Number(id), fileName })
   }
   return { [`${stamp}.manifest`]: JSON.stringify({ meta: { fileName: `${stamp}.meta` }, files: listed }), ...files }
 }
