@@ -1,4 +1,4 @@
-# docker build -t hyperbyte:0.9.0 .
+# docker build -t hyperbyte:0.10.0 .
 # docker build -t hyperbyte:influxdb --target influxdb .
 FROM node:26-bookworm-slim AS build
 WORKDIR /opt/hyperbyte

@@ -4,7 +4,7 @@
 name: hyperbyte
 
 x-node: &node
-  image: hyperbyte:0.9.0
+  image: hyperbyte:0.10.0
   # n1 builds the image. Several builds of one tag at the same time can fail.
   pull_policy: never
   restart: unless-stopped

@@ -1,4 +1,4 @@
-# A tag such as v0.9.0 builds and tries a release, and publishes it to the places that the repository's variables name.
+# A tag such as v0.10.0 builds and tries a release, and publishes it to the places that the repository's variables name.
 # This workflow passes actionlint, but has not run on GitHub yet. See docs/internals/releasing.md.
 name: release
 

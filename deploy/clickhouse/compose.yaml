@@ -23,7 +23,7 @@ x-clickhouse: &clickhouse
     interval: 5s
 
 x-node: &node
-  image: hyperbyte:0.9.0
+  image: hyperbyte:0.10.0
   # n1 builds the image.
   pull_policy: never
   restart: unless-stopped

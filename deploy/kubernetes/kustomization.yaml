@@ -14,4 +14,4 @@ labels:
 images:
   # Put the address of your registry here as newName.
   - name: hyperbyte
-    newTag: 0.9.0
+    newTag: 0.10.0

@@ -4,6 +4,6 @@ metadata:
   name: metrics
 spec:
   size: 3
-  version: 0.9.0
+  version: 0.10.0
   storage:
     size: 20Gi

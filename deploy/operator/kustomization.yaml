@@ -9,4 +9,4 @@ resources:
 images:
   # Put the address of your registry here as newName, and into operator.yaml as --image.
   - name: hyperbyte
-    newTag: 0.9.0
+    newTag: 0.10.0

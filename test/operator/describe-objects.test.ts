@@ -9,7 +9,7 @@ import { readKustomization } from '../support/read-kustomization.ts'
 
 const CLUSTER: HyperbyteCluster = {
   metadata: { name: 'hyperbyte', namespace: 'default', uid: 'u' },
-  spec: { size: 3, version: '0.9.0', storage: { size: '20Gi' } },
+  spec: { size: 3, version: '0.10.0', storage: { size: '20Gi' } },
 }
 const ARRANGEMENT = { replicas: 3, storage: CLUSTER.spec.storage, image: 'hyperbyte' }
 
