@@ -109,9 +109,9 @@ test('a node that is cut off refuses nothing for good, copies nothing, and stops
 })
 
 test('when the port of a node is closed, each node tells who cannot reach whom, and the others stay ready', async () => {
-  const { node: id } = JSON.parse((await run(3, 'cluster', 'status', '--json')).stdout)
+  const name = RegExp.escape(await cluster.nameOf(3))
   cluster.links.cut((_, to) => to === 3)
-  const text = new RegExp(`nodes \\d, \\d cannot reach node ${id} at 127.0.0.1:\\d+, although it runs`)
+  const text = new RegExp(`nodes \\S+, \\S+ cannot reach node ${name} at 127.0.0.1:\\d+, although it runs`)
   await expect.poll(async () => (await run(1, 'cluster', 'status')).stdout).toMatch(text)
   for (const node of [1, 3]) {
     const { stdout } = await run(node, 'debug', 'status')

@@ -38,7 +38,8 @@ test('a node with an old copy of its directory takes no part, and a new one take
   expect(await cluster.readinessOf(2, '?queries')).toBe(503)
   await cluster.writeSurely(1, 'm v=20i 20')
   const status = await runBin(['debug', 'status', '--host', cluster.urlOf(1)])
-  expect(status.stdout).toContain(`node ${id} takes no part`)
+  const name = status.stdout.match(new RegExp(`^${id} +(\\S+)`, 'm'))?.[1]
+  expect(status.stdout).toContain(`node ${name} takes no part`)
 
   await cluster.stop(2, 'SIGTERM')
   await cluster.remove(id, 1)

@@ -11,6 +11,10 @@ test('commands take the name of a node, and its successor has the same name', as
   const [name, lostId] = [await cluster.nameOf(3), await cluster.idOf(3)]
   expect(name).toMatch(/^db:\d+$/)
   expect((await run('cluster', 'status')).stdout).toMatch(new RegExp(`^${lostId} +${name} `, 'm'))
+  for (const command of ['topology', 'raft']) {
+    expect((await run('debug', command)).stdout).toMatch(new RegExp(`^${lostId} +${name} `, 'm'))
+  }
+  expect((await run('debug', 'replication')).stdout).toMatch(new RegExp(`^${name} +db:\\d+ `, 'm'))
   expect(JSON.parse((await run('debug', 'raft', '--node', name, '--json')).stdout).nodes).toMatchObject([
     { id: Number(lostId) },
   ])
@@ -22,6 +26,7 @@ test('commands take the name of a node, and its successor has the same name', as
   await cluster.stop(3, 'SIGKILL')
   await cluster.replaceNode(3)
   await expect.poll(async () => (await run('cluster', 'status')).stdout).toMatch(/db#\d .* away/)
+  expect((await run('debug', 'status')).stdout).toMatch(new RegExp(`node db#${lostId} (is|has been) unreachable`))
   const repo = `${cluster.directoryOf(1)}-repo`
   expect(await run('backup', '--repo', repo, '--from-node', name, ...hosts())).toMatchObject({ exit: 0 })
   expect((await runBin(['backup', 'show', '--repo', repo])).stdout).toContain(', node 4,')

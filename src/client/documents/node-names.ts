@@ -38,6 +38,11 @@ export function withUniqueNames<Node extends NameClaim>(nodes: readonly Node[]):
   return nodes.map((node, i) => ({ ...node, name: spellings[i].find(isUnique) }))
 }
 
+/** Returns what texts and tables call a node: its name, or its ID if it has left the cluster or the server reports no names. */
+export function nameOfNode(nodes: readonly Pick<NameClaim, 'id' | 'name'>[], id: number): string {
+  return nodes.find((node) => node.id === id)?.name ?? String(id)
+}
+
 /** A suffix still matches when the node no longer needs it, so that scripts keep working. */
 export function nodesNamed<Node extends NameClaim>(nodes: readonly Node[], asked: string): Node[] {
   return nodes.filter((node) => spellingsOf(node).includes(asked))

@@ -8,6 +8,7 @@ import {
   type ClusterNodeView,
   membersOf,
 } from '../documents/cluster-documents.ts'
+import { nameOfNode } from '../documents/node-names.ts'
 import { formatSeconds } from '../text/format-number.ts'
 import { closedLinks } from './closed-links.ts'
 import type { StatusReason } from './node-reasons.ts'
@@ -15,6 +16,7 @@ import { replacementHint, WITHOUT_MAJORITY } from './ways-out.ts'
 
 export function clusterReasons(cluster: ClusterDocument): StatusReason[] {
   const { nodes } = cluster
+  const nameOf = (id: number) => nameOfNode(nodes, id)
   const excluded = exclusionReasons(cluster)
   const takesPart = ({ id }: ClusterNodeDocument) => excluded.every(({ node }) => node !== id)
   const closed = closedLinks(cluster)
@@ -24,18 +26,18 @@ export function clusterReasons(cluster: ClusterDocument): StatusReason[] {
   const reasons = away.map((node): StatusReason => {
     const { id, silent_s: silent, refusal } = node
     const silence = silent === null ? 'is unreachable' : `has been unreachable for ${formatSeconds(silent)}`
-    const text = `node ${id} ${silence}${refusal === undefined ? '' : `: ${refusal}`}`
+    const text = `node ${nameOf(id)} ${silence}${refusal === undefined ? '' : `: ${refusal}`}`
     return { code: 'node_away', severity: 'warning', node: id, text, hint: hintOfAway(node, nodes) }
   })
   if (cluster.removed.includes(cluster.node) || nodes.some(({ state }) => state === 'removed')) {
-    const text = `node ${cluster.node} was removed from the cluster`
+    const text = `node ${nameOf(cluster.node)} was removed from the cluster`
     const hint = 'stop it; to rejoin, start it with an empty directory and --join'
     return [{ code: 'removed', severity: 'critical', node: cluster.node, text, hint }]
   }
   // An excluded node does not talk to the others, so it takes running nodes for away.
   if (excluded.some(({ node }) => node === cluster.node)) return excluded
   for (const { node, text } of closed) {
-    const hint = `check the firewall and the network path to node ${node}, and its cluster.advertise-address`
+    const hint = `check the firewall and the network path to node ${nameOf(node)}, and its cluster.advertise-address`
     reasons.push({ code: 'link_closed', severity: 'warning', node, text, hint })
   }
   for (const { id, copied_percent: copied, state } of membersOf(cluster).filter(takesPart)) {
@@ -45,11 +47,11 @@ export function clusterReasons(cluster: ClusterDocument): StatusReason[] {
         code: 'joining',
         severity: 'warning',
         node: id,
-        text: `node ${id} is ${formatCopied(copied)}`,
+        text: `node ${nameOf(id)} is ${formatCopied(copied)}`,
         hint,
       })
     } else if (state === 'needs-files') {
-      const text = `node ${id} needs a full copy of the data, because the WALs of the other nodes no longer have the records that it missed`
+      const text = `node ${nameOf(id)} needs a full copy of the data, because the WALs of the other nodes no longer have the records that it missed`
       const hint =
         'it copies the data from another node automatically; if that does not begin within a minute, its log says why'
       reasons.push({ code: 'needs_files', severity: 'critical', node: id, text, hint })
@@ -57,13 +59,13 @@ export function clusterReasons(cluster: ClusterDocument): StatusReason[] {
   }
   for (const { id, clock_ms } of membersOf(cluster)) {
     if (clock_ms === null || Math.abs(clock_ms) <= CLOCK_MS_MAX) continue
-    const text = `the clock of node ${id} is ${formatSeconds(Math.abs(clock_ms) / 1000)} ${clock_ms > 0 ? 'ahead' : 'behind'}`
+    const text = `the clock of node ${nameOf(id)} is ${formatSeconds(Math.abs(clock_ms) / 1000)} ${clock_ms > 0 ? 'ahead' : 'behind'}`
     const hint = 'run a time service such as chrony on every machine'
     reasons.push({ code: 'clock_differs', severity: 'warning', node: id, text, hint })
   }
   reasons.push(...excluded)
   const differing = cluster.views.filter(({ differing_days }) => differing_days > 0)
-  if (differing.length > 0) reasons.push(differenceReason(differing))
+  if (differing.length > 0) reasons.push(differenceReason(differing, nodes))
   return [...reasons, ...quorumReasons(cluster, takesPart, closed.length > 0)]
 }
 
@@ -75,7 +77,8 @@ function exclusionReasons({ views, nodes }: ClusterDocument): StatusReason[] {
       nodes.length === 1
         ? `${replacementHint('NUMBER')}; hyperbyte cluster status on another node shows its ID`
         : replacementHint(node)
-    return [{ code: 'excluded', severity: 'critical', node, text: `node ${node} takes no part: ${fault}`, hint }]
+    const text = `node ${nameOfNode(nodes, node)} takes no part: ${fault}`
+    return [{ code: 'excluded', severity: 'critical', node, text, hint }]
   })
 }
 
@@ -116,10 +119,10 @@ function hintOfAway({ id, address, refusal }: ClusterNodeDocument, nodes: readon
 }
 
 /** Each of the nodes has found the same. */
-function differenceReason(views: readonly ClusterNodeView[]): StatusReason {
+function differenceReason(views: readonly ClusterNodeView[], nodes: readonly ClusterNodeDocument[]): StatusReason {
   const [{ differences, differing_days: count }] = [...views].sort((a, b) => b.differing_days - a.differing_days)
   const [{ database, retention_policy, measurement, day, points }] = differences
-  const counts = points.map((one) => `${one.count} on node ${one.node}`).join(', ')
+  const counts = points.map((one) => `${one.count} on node ${nameOfNode(nodes, one.node)}`).join(', ')
   const more = count === 1 ? '' : `, and ${count - 1} more days differ`
   return {
     code: 'nodes_differ',

@@ -4,6 +4,7 @@
  */
 
 import { type ClusterDocument, type ClusterNodeView, membersOf } from '../documents/cluster-documents.ts'
+import { nameOfNode } from '../documents/node-names.ts'
 import { readNodeSample } from '../documents/server-sample.ts'
 import { METADATA_PROBLEM } from '../sections/metadata-section.ts'
 import { SAFETY_PROBLEM } from '../sections/safety-section.ts'
@@ -60,7 +61,8 @@ export function reasonsOfOthers(cluster: ClusterDocument): StatusReason[] {
       ...(view === undefined ? [] : problemsIn(view)),
       ...(state === 'active' ? lagProblems(behind ?? 0) : []),
     ]
-    return problems.map((problem) => ({ ...problem, node: id, text: `node ${id}: ${problem.text}` }))
+    const name = nameOfNode(cluster.nodes, id)
+    return problems.map((problem) => ({ ...problem, node: id, text: `node ${name}: ${problem.text}` }))
   })
 }
 

@@ -8,9 +8,10 @@ import { textColumns } from '../../cli/debug/text-columns.ts'
 import { exitCode } from '../../cli/failure/exit-codes.ts'
 import { targetFlags } from '../../cli/open-target.ts'
 import type { ClusterDocument, RaftEntryDocument } from '../../client/documents/cluster-documents.ts'
+import { nameOfNode } from '../../client/documents/node-names.ts'
 
 /** Indexes in the Raft log. What comes before the snapshot is only there as the state that it has made. */
-const HEADING = ['NODE', '#LAST', '#COMMITTED', '#APPLIED', '#SNAPSHOT']
+const HEADING = ['NODE', 'NAME', '#LAST', '#COMMITTED', '#APPLIED', '#SNAPSHOT']
 
 export default class DebugRaft extends BaseCommand {
   static override summary = 'Show leader, term and log positions'
@@ -71,11 +72,12 @@ export default class DebugRaft extends BaseCommand {
         snapshot_index: String(raft.snapshot_index),
       }))
     const elections = Math.max(...views.map((view) => view.elections.length))
-    this.log(`leader ${leader ?? 'none'}, term ${term}; elections in 24 hours: ${elections}`)
+    const nameOf = (id: number) => nameOfNode(members, id)
+    this.log(`leader ${leader === null ? 'none' : nameOf(leader)}, term ${term}; elections in 24 hours: ${elections}`)
     this.log(
       textColumns(
         HEADING,
-        nodes.map((node) => Object.values(node).map(String)),
+        nodes.map(({ id, ...indexes }) => [String(id), nameOf(id), ...Object.values(indexes)]),
       ),
     )
     if (log.length > 0) {
@@ -84,7 +86,7 @@ export default class DebugRaft extends BaseCommand {
     }
     const silent = wanted.filter((id) => !nodes.some((node) => node.id === id))
     if (silent.length > 0) {
-      this.log(`no response from ${silent.map((id) => `node ${id}`).join(', ')}`)
+      this.log(`no response from ${silent.map((id) => `node ${nameOf(id)}`).join(', ')}`)
       process.exitCode = exitCode('mismatch')
     }
     return { schema: 'hyperbyte.debug.raft/1', term, leader: leader ?? 0, nodes, elections_24h: elections, log }

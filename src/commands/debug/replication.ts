@@ -10,6 +10,7 @@ import { exitCode } from '../../cli/failure/exit-codes.ts'
 import { parseDurationFlag } from '../../cli/flags/parse-flags.ts'
 import { targetFlags } from '../../cli/open-target.ts'
 import type { ClusterDocument, ClusterNodeDocument } from '../../client/documents/cluster-documents.ts'
+import { nameOfNode } from '../../client/documents/node-names.ts'
 
 export default class DebugReplication extends BaseCommand {
   static override summary = 'Show the replication lag between nodes'
@@ -48,8 +49,8 @@ export default class DebugReplication extends BaseCommand {
       }
       const links = linksOf(cluster, chosenNodes(cluster, flags), limits)
       const rows = links.map((link) => [
-        String(link.reader),
-        String(link.writer),
+        nameOfNode(cluster.nodes, link.reader),
+        nameOfNode(cluster.nodes, link.writer),
         link.state,
         link.records ?? '?',
         formatBehind({ behind_records: link.records, behind_s: link.seconds }),

@@ -8,6 +8,7 @@ import { targetFlags } from '../../cli/open-target.ts'
 import { formatBytes } from '../../cli/progress/format-quantity.ts'
 import { membersOf } from '../../client/documents/cluster-documents.ts'
 import type { DebugServer } from '../../client/documents/debug-documents.ts'
+import { nameOfNode } from '../../client/documents/node-names.ts'
 import { copySections, readSections, STORE_SECTIONS } from '../../client/sections/sections.ts'
 
 export default class DebugTopology extends BaseCommand {
@@ -67,7 +68,7 @@ function nodesOf({ cluster, version }: DebugServer, name: string): readonly Topo
 
 /** Every node has all databases. */
 function renderTree(server: DebugServer, nodes: readonly TopologyNode[]): string {
-  const { databases, version } = server
+  const { cluster, databases, version } = server
   const store = readSections(server, STORE_SECTIONS).at(0)
   const lines = databases.map(({ name: database, policies, files, bytes }, index) => {
     const branch = index === databases.length - 1 ? '└─' : '├─'
@@ -75,14 +76,15 @@ function renderTree(server: DebugServer, nodes: readonly TopologyNode[]): string
     return `${branch} ${database}  (${policies.join(', ')})  ${size}`
   })
   if (nodes[0]?.role === 'single') return [`node 0  ${nodes[0].addr}  single  ${version}`, ...lines].join('\n')
-  const rows = nodes.map((node) => [String(node.id), node.addr, node.role, node.state, node.version])
-  const table = textColumns(['NODE', 'ADDRESS', 'ROLE', 'STATE', 'VERSION'], rows)
+  const nameOf = (id: number) => nameOfNode(cluster?.nodes ?? [], id)
+  const rows = nodes.map((node) => [String(node.id), nameOf(node.id), node.addr, node.role, node.state, node.version])
+  const table = textColumns(['NODE', 'NAME', 'ADDRESS', 'ROLE', 'STATE', 'VERSION'], rows)
   return [table, '', 'databases, on every node', ...lines].join('\n')
 }
 
-function renderDot({ databases }: DebugServer, nodes: readonly TopologyNode[]): string {
+function renderDot({ cluster, databases }: DebugServer, nodes: readonly TopologyNode[]): string {
   const lines = nodes.flatMap(({ id, addr }) => [
-    `  node${id} [label=${JSON.stringify(`node ${id}\n${addr}`)}];`,
+    `  node${id} [label=${JSON.stringify(`node ${nameOfNode(cluster?.nodes ?? [], id)}\n${addr}`)}];`,
     ...databases.map((database) => `  node${id} -> ${JSON.stringify(`database ${database.name}`)};`),
   ])
   return ['digraph hyperbyte {', ...lines, '}'].join('\n')

@@ -2,6 +2,7 @@
 
 import { SESSION_PATH } from '../../client/documents/session-document.ts'
 import { pairsOf, type TokenTag } from '../../client/documents/token-documents.ts'
+import { textWithNode } from '../../client/health/text-with-node.ts'
 import type { ChoiceChange } from '../model/change.ts'
 import { isUnanswered } from '../model/with-timeout.ts'
 import { useAction } from './hooks/use-action.ts'
@@ -59,15 +60,15 @@ function TagNote({ tag }: { readonly tag: TokenTag }) {
 
 /** The same reasons and notices as in `debug status`. */
 function Verdict({ error }: { readonly error: Error | null }) {
-  const verdict = useServer().sample?.verdict
+  const { sample } = useServer()
   if (error)
     return (
       <span className="verdict critical" title={error.message}>
         {isUnanswered(error) && error.status !== 503 ? 'No response' : sentenceOf(error.message)}
       </span>
     )
-  if (!verdict) return null
-  const { reasons, notices } = verdict
+  if (!sample?.verdict) return null
+  const { reasons, notices } = sample.verdict
   const level = reasons.some(({ severity }) => severity === 'critical')
     ? 'critical'
     : reasons.length > 0
@@ -82,8 +83,7 @@ function Verdict({ error }: { readonly error: Error | null }) {
       <ul className="findings">
         {[...reasons, ...notices].map(({ text, hint, node }) => (
           <li key={`${node} ${text}`}>
-            {node > 0 && `Node ${node}: `}
-            {text}
+            {textWithNode(sample, { node, text })}
             {hint && <small>{sentenceOf(hint)}</small>}
           </li>
         ))}

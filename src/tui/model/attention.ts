@@ -5,6 +5,7 @@
 
 import type { NodeSample, ServerSample } from '../../client/documents/server-sample.ts'
 import type { StatusNotice } from '../../client/health/node-reasons.ts'
+import { textWithNode } from '../../client/health/text-with-node.ts'
 import { SECTIONS } from '../../client/sections/sections.ts'
 import { formatAbout, formatBytes, formatLatency, formatRate, formatShare, formatSpan } from '../text/units.ts'
 import { labelOf } from './node-label.ts'
@@ -98,13 +99,10 @@ function itemOf({ code, node, text }: StatusNotice, severity: Severity, sample: 
   const [kind, view] = PLACES[code] ?? [code, code.startsWith('refused_') ? 'clients' : 'nodes']
   const isOfNode = !['jobs', 'log', 'clients'].includes(view)
   const nodeId = !isOfNode ? '' : nodes.length === 1 ? nodes[0].id : node === 0 ? '' : `node ${node}`
-  const label = labelOf(sample, nodeId)
-  const mention = new RegExp(`${RegExp.escape(nodeId)}\\b`)
-  const named = mention.test(text) ? text.replace(mention, () => label) : `${label}: ${text}`
   return {
     id: `${kind} ${nodeId}`.trim(),
     severity,
-    text: nodes.length === 1 ? text : named,
+    text: isOfNode ? textWithNode(sample, { node, text }) : text,
     view,
     rowId: view === 'nodes' ? nodeId : '',
   }
