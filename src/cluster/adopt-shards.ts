@@ -35,7 +35,7 @@ const SCHEMA_MS_MAX = 60_000
 const ROOM_BYTES_MIN = 64 * 2 ** 20
 
 export const GAVE_UP_FILES =
-  'damaged files were moved to the directory replaced; their rows are back, except for those that no other node had'
+  'damaged files were moved to the directory "replaced"; their rows were copied from another node, except for those that no other node had'
 
 export interface AdoptionDependencies {
   readonly id: NodeId
@@ -137,7 +137,8 @@ export class ShardAdoption {
   #choosePeer(attempt: number): Peer {
     const peers = this.#deps.peers().filter((peer) => peer !== null)
     const candidates = this.isRefilling ? peers.filter(({ node }) => this.#refill.needs(node)) : peers
-    if (candidates.length === 0) throw new HyperbyteError('unavailable', 'no node that may have the rows is in contact')
+    if (candidates.length === 0)
+      throw new HyperbyteError('unavailable', 'none of the nodes that may have the missing rows is reachable')
     return candidates[attempt % candidates.length]
   }
 
@@ -157,7 +158,10 @@ export class ShardAdoption {
       }
       // A delete that this node applied after the copy would also hide the copied rows that were written after it.
       if (!(await condition.wait(() => appliedIndex() >= offer.appliedIndex, SCHEMA_MS_MAX))) {
-        throw new HyperbyteError('unavailable', `this node does not get the changes that node ${peer.node} has made`)
+        throw new HyperbyteError(
+          'unavailable',
+          `this node has not yet received the metadata changes that node ${peer.node} has applied`,
+        )
       }
       const shards = await client.readShards(peer)
       const byteCount = shards.reduce((sum, shard) => sum + bytesOf(shard), 0)
@@ -187,8 +191,8 @@ export class ShardAdoption {
     const { replica, log } = this.#deps
     if (!isCovered && !this.#refill.isLast(source)) return this.#refill.add(source)
     await replica.shards.endLoss()
-    if (isCovered) log.info('the rows of the lost records are back', { from: source })
-    else log.error('the rows of the lost records are back, except for those that no other node had')
+    if (isCovered) log.info('recovered the rows of the lost WAL records', { from: source })
+    else log.error('recovered the rows of the lost WAL records, except for those that no other node had')
   }
 
   async #adopt(peer: Peer, shards: readonly ReplicaShard[], source: Omit<ShardSource, 'read'>): Promise<void> {
@@ -222,7 +226,7 @@ export class ShardAdoption {
     const free = await this.#deps.readRoom()
     const needed = bytesOf(shard) + ROOM_BYTES_MIN
     if (free > needed) return
-    const text = `the next files need ${mebibytes(needed)}, and ${mebibytes(free)} are free`
+    const text = `copying the next files needs ${mebibytes(needed)} of disk space, but only ${mebibytes(free)} are free`
     throw new HyperbyteError('no-space', text)
   }
 }

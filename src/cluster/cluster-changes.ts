@@ -172,8 +172,8 @@ export class ClusterChanges {
     const needed = nodesNeeded(members.voters)
     const present = members.voters.filter(canVote)
     if (present.length < needed) {
-      const left = `without node ${node}, ${needed} of ${members.voters.length} nodes are needed`
-      throw new HyperbyteError('conflict', `${left}, and ${present.length} would be up`)
+      const left = `without node ${node}, the cluster would need ${needed} of ${members.voters.length} nodes for a quorum`
+      throw new HyperbyteError('conflict', `${left}, but only ${present.length} would be up`)
     }
     // After one removal, half of the voters still have each quorum write; a second removal needs proof. With two voters, a quorum is both.
     if (before.removed?.length && before.voters.includes(node) && members.voters.length > 2) {

@@ -61,7 +61,8 @@ export async function findCluster({
     }
     if (answer instanceof Error) withoutCluster.clear()
     else withoutCluster.add(asked)
-    const fault = answer instanceof Error ? answer.message : 'it belongs to no cluster either'
+    const fault =
+      answer instanceof Error ? answer.message : 'the node at this address has not joined a cluster yet either'
     if (fault !== told.get(asked)) log.warn(`waiting to join the cluster at ${asked}`, { error: fault })
     told.set(asked, fault)
     onWait?.(`${asked}: ${fault}`)

@@ -60,7 +60,7 @@ export function joiningError(progress = ''): HyperbyteError {
 
 export function lostRecordsError(node: NodeId): HyperbyteError {
   const wayOut = 'start nodes that are unreachable, or continue without the rows: hyperbyte debug damage'
-  const text = `node ${node} has lost records of its WAL, and copies their rows from the other nodes`
+  const text = `node ${node} has lost records of its WAL, and is copying their rows from the other nodes`
   return new HyperbyteError('unavailable', `${text}. If that does not finish, ${wayOut}`)
 }
 
@@ -127,7 +127,10 @@ export class Gate {
     const ms = msWithoutLeader()
     const time = Number.isFinite(ms) ? `for ${Math.round(ms / 1000)} s` : 'since its start'
     const text = `node ${id} has had no leader ${time}, and cluster.stale-max is ${staleMsMax / 1000} s`
-    throw new HyperbyteError('unavailable', `${text}; use another node, or set it to 0 to serve this node's data`)
+    throw new HyperbyteError(
+      'unavailable',
+      `${text}; use another node, or set that option to 0 to let this node serve data that may be stale`,
+    )
   }
 
   /** Whether the node has had no leader for longer than an election takes, or none since its start. */
@@ -153,8 +156,8 @@ export class Gate {
     for (const node of this.#sources) {
       const ms = msBehind(node)
       if (ms !== null && ms <= BEHIND_MS_MAX) continue
-      const lack = ms === null ? 'does not know yet what it lacks' : `lacks the last ${Math.round(ms / 1000)} s`
-      throw new HyperbyteError('unavailable', `node ${id} ${lack} of node ${node}`)
+      const lack = ms === null ? 'does not know yet how far it is' : `is ${Math.round(ms / 1000)} s`
+      throw new HyperbyteError('unavailable', `node ${id} ${lack} behind node ${node}`)
     }
   }
 
@@ -180,7 +183,10 @@ export class Gate {
     const others = members().voters.filter((node) => node !== id && isInContact(node))
     const leader = others.map(leaderOf).find((each) => each !== 0 && each !== id)
     if (leader === undefined) return
-    throw new HyperbyteError('unavailable', `node ${id} does not get the changes of the leader, node ${leader}`)
+    throw new HyperbyteError(
+      'unavailable',
+      `node ${id} is not receiving metadata changes from the leader, node ${leader}; check the network between them`,
+    )
   }
 
   /** Throws while this node's clock is too far from the majority's. */

@@ -453,7 +453,10 @@ export class Member implements Consensus {
 
   async learnChanges(): Promise<void> {
     if (await this.#hasLearned()) return
-    throw new HyperbyteError('unavailable', `node ${this.#id} does not get the changes that the others have made`)
+    throw new HyperbyteError(
+      'unavailable',
+      `node ${this.#id} has not received the latest metadata changes from the other nodes; try again, or use another node`,
+    )
   }
 
   /** Waits for the highest applied index that any peer has reported so far; false on timeout. */
@@ -477,12 +480,15 @@ export class Member implements Consensus {
     const holders = (): number => this.#acks.countHolders(this.#members.voters, sequence)
     const needed = (): number => nodesNeeded(this.#members.voters, consistency)
     if (!(await this.#condition.wait(() => holders() >= needed(), WRITE_MS_MAX))) {
-      throw new HyperbyteError('write-timeout', `timeout: stored on ${holders()} of ${needed()} nodes needed`)
+      throw new HyperbyteError(
+        'write-timeout',
+        `timeout: stored on ${holders()} of the ${needed()} nodes that the write needs`,
+      )
     }
     if (await this.#hasLearned()) return
     throw new HyperbyteError(
       'write-timeout',
-      'timeout: stored, but the others have made changes that do not arrive here',
+      'timeout: the points are stored, but this node has not received the latest metadata changes from the other nodes',
     )
   }
 

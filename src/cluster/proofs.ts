@@ -65,7 +65,7 @@ export class Proofs {
     const isSpread = await condition.wait(() => 2 * holders.size >= voters.length, endMs - nowMs())
     isOver = true
     if (isSpread) return
-    const text = `only ${holders.size} of the ${voters.length} other nodes have all confirmed points yet`
+    const text = `only ${holders.size} of the ${voters.length} other nodes have received all acknowledged points so far`
     throw new HyperbyteError('unavailable', `${text}; try again when their /health/ready returns 200`)
   }
 
@@ -106,7 +106,7 @@ export class Proofs {
     const text =
       outcome.state === 'alone'
         ? `${purpose} needs ${nodesNeeded(voters)} of ${voters.length} nodes, and node ${id} does not reach enough of them`
-        : `${purpose} needs a current node, and node ${id} is behind`
+        : `${purpose} needs an up-to-date node, but node ${id} is behind the others`
     throw new HyperbyteError('unavailable', `${text}; try again, or use another node`)
   }
 }

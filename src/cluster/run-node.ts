@@ -77,7 +77,7 @@ export class ClusterNode implements Consensus {
     const { dataDir, join, log } = this.#options
     const directory = raftDirectoryOf(dataDir)
     if (!existsSync(directory) && join.length > 0 && !replica.isEmpty) {
-      const text = `${dataDir} has data, and a node joins with an empty directory`
+      const text = `${dataDir} already has data, but a node can join a cluster only with an empty directory`
       const found = 'to bootstrap a cluster with this data, start this node once without --join (cluster.join)'
       const copy = 'to bring the data into a running cluster: hyperbyte backup, then restore --host'
       throw new HyperbyteError('conflict', text, { hint: `${found}; ${copy}` })

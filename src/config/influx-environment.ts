@@ -68,12 +68,15 @@ export function checkInfluxEnvironment(
     if (isFromInfluxdb && appliesToSwitch(name) && !SWITCHES.some((each) => each === key)) continue
     const refusal = refusalOfOther(config, name, raw)
     if (name === CONFIG_PATH) {
-      if (!isFileNamed) faults.push(`${name} is a variable of InfluxDB; ${shell`--config ${raw}`} reads that file`)
+      if (!isFileNamed)
+        faults.push(
+          `${name} is a variable of InfluxDB; to read that file, start the server with ${shell`--config ${raw}`}`,
+        )
     } else if (key !== undefined) {
       if (!isContradicted(config, key, raw)) continue
       const flag = optionRow(key).flag
       const also = flag === undefined ? '' : ` or --${flag}`
-      faults.push(`${name} is a variable of InfluxDB; here it is ${environmentName(key)}${also}`)
+      faults.push(`${name} is a variable of InfluxDB; use ${environmentName(key)}${also} instead`)
     } else if (refusal !== null) faults.push(`${name} ${refusal}`)
     else if (!isInputVariable(name)) ignored.push(name)
   }

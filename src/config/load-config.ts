@@ -135,7 +135,7 @@ function resolveOptions(sources: ConfigSources, keys: readonly ConfigKey[], find
           findings.faults.push(fault)
           continue
         }
-        findings.warnings.push(`${fault}; it counts as ${row.parser.print(fitted)}`)
+        findings.warnings.push(`${fault}; the server uses ${row.parser.print(fitted)}`)
         values[key] = fitted
       } else values[key] = parsed.value
       if (candidate.isInherited) inherited.add(key)
@@ -416,10 +416,12 @@ function checkTogether(
     )
   }
   for (const key of ['http.ping-auth-enabled', 'http.pprof-auth-enabled'] as const) {
-    if (values[key] && !values['http.auth-enabled']) faults.push(`${key} protects nothing without http.auth-enabled`)
+    if (values[key] && !values['http.auth-enabled'])
+      faults.push(`${key} protects nothing without http.auth-enabled; turn authentication on, or remove this option`)
   }
   for (const key of ['http.shared-secret', 'cluster.secret', 'cluster.second-secret'] as const) {
-    if (values[key] !== '' && Buffer.byteLength(values[key]) < 32) faults.push(`${key} is shorter than 32 bytes`)
+    if (values[key] !== '' && Buffer.byteLength(values[key]) < 32)
+      faults.push(`${key} is shorter than 32 bytes; generate a longer one with openssl rand -hex 32`)
   }
   if (values['postgres.private-key'] !== '' && values['postgres.certificate'] === '') {
     faults.push('postgres.private-key needs postgres.certificate')
@@ -433,14 +435,18 @@ function checkTogether(
   checkCluster(values, faults)
   const parts = MEMORY_PARTS.reduce((sum, key) => sum + values[key], 0)
   if (parts > values['memory.limit'] && origins['memory.limit'].kind !== 'default') {
-    faults.push(`memory.limit is less than its parts together: ${MEMORY_PARTS.join(', ')}`)
+    faults.push(
+      `memory.limit is less than the sum of ${MEMORY_PARTS.join(', ')}; raise the limit, or lower these options`,
+    )
   }
   const memoryMax = values['data.cache-max-memory-size']
   const isFlushTooLate = values['data.cache-snapshot-memory-size'] > memoryMax / 2
   const isChosen = origins['data.cache-snapshot-memory-size'].kind !== 'default'
   // While one half is flushed, the other half receives writes.
   if (isFlushTooLate && isChosen) {
-    faults.push('data.cache-snapshot-memory-size is more than half of data.cache-max-memory-size')
+    faults.push(
+      'data.cache-snapshot-memory-size is more than half of data.cache-max-memory-size; lower the first, or raise the second',
+    )
   } else if (isFlushTooLate) {
     Object.assign(values, { 'data.cache-snapshot-memory-size': Math.floor(memoryMax / 2) })
   }
@@ -450,7 +456,10 @@ function checkCluster(values: ConfigValues, faults: string[]): void {
   const own = values['cluster.bind-address']
   const joined = values['cluster.join']
   if (own === null) {
-    if (joined.length > 0) faults.push('cluster.join needs cluster.bind-address: where the other nodes reach this one')
+    if (joined.length > 0)
+      faults.push(
+        'cluster.join needs cluster.bind-address (--cluster), the address at which this node listens for the other nodes',
+      )
     return
   }
   const told = values['cluster.advertise-address'] ?? own
@@ -470,10 +479,14 @@ function checkCluster(values: ConfigValues, faults: string[]): void {
     )
   }
   if (values['cluster.stale-max'] > 0 && values['cluster.stale-max'] < 5000) {
-    faults.push('cluster.stale-max is shorter than 5s, which an election may take')
+    faults.push(
+      'cluster.stale-max is shorter than 5s, which a leader election may take; set it to at least 5s, or to 0 for no limit',
+    )
   }
   if (values['data.durability'] !== 'every_write') {
-    faults.push('a cluster needs data.durability = "every_write": nodes only count what other nodes have on disk')
+    faults.push(
+      'a cluster needs data.durability = "every_write", because a node may confirm a write to the others only when it is on disk',
+    )
   }
 }
 

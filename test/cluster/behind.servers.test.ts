@@ -116,7 +116,7 @@ test('when the port of a node is closed, each node tells who cannot reach whom, 
   for (const node of [1, 3]) {
     const { stdout } = await run(node, 'debug', 'status')
     expect(stdout).toMatch(text)
-    expect(stdout).not.toMatch(/start it again|lacks the last/)
+    expect(stdout).not.toMatch(/start it again|s behind node/)
   }
   expect(await Promise.all(NODES.map((node) => cluster.readinessOf(node)))).toEqual([200, 200, 503])
 })

@@ -40,9 +40,9 @@ test('a node that is cut off answers only at `one`, tells the age, and keeps the
   await expect.poll(age).toBeGreaterThanOrEqual(3)
   await expect.poll(() => cluster.write(3, 'm v=7 7', 'any')).toBe('204')
   const copy = await query(1, 'SELECT v INTO copy FROM m')
-  expect((await exportFrom(1)).stderr).toMatch('points that are only there are missing')
+  expect((await exportFrom(1)).stderr).toMatch('points that no other node has are missing')
   const silent = copy.headers.get('x-hyperbyte-silent-nodes')
-  expect(await copy.text()).toMatch(`"level":"warning","text":"no response from node ${silent}: points that are`)
+  expect(await copy.text()).toMatch(`"level":"warning","text":"no response from node ${silent}: points that no`)
   cluster.links.heal()
   for (const node of NODES)
     await expect

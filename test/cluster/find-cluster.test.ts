@@ -50,6 +50,6 @@ test.concurrent('another node of the list waits, and never asks itself', async (
 test.concurrent('the log tells once what each address answers, and again when that changes', async () => {
   const { told } = await search('n0:1', LIST, [NONE, 'refused', NONE, 'refused', NONE, 'refused', 'refused', 'refused'])
   const waiting = (at: string, fault: string): string => `waiting to join the cluster at ${at}: ${fault}`
-  const none = 'it belongs to no cluster either'
+  const none = 'the node at this address has not joined a cluster yet either'
   expect(told).toEqual([waiting('n1:1', none), waiting('n2:1', 'refused'), waiting('n1:1', 'refused')])
 })

@@ -74,9 +74,9 @@ test('load balancers do not ask a node until it has most of what the nodes in co
   const inContact = new Set([1, 2])
   const gate = gateOf({ isInContact: (node) => inContact.has(node), msBehind: (node) => puller.msBehind(node) })
   const check = (): void => gate.checkCurrent()
-  expect(check).toThrow('node 1 does not know yet what it lacks of node 2')
+  expect(check).toThrow('node 1 does not know yet how far it is behind node 2')
   await answer('940', 10n, 99n)
-  expect(check).toThrow('node 1 lacks the last 60 s of node 2')
+  expect(check).toThrow('node 1 is 60 s behind node 2')
   // Queries are answered all the same.
   gate.checkQuery()
   await answer('991', 90n, 99n)

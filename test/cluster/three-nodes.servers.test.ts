@@ -58,7 +58,9 @@ test('three nodes share databases and points, and one that was killed gets what 
   expect(await cluster.write(3, 'other v=0 98')).toBe('204')
   await cluster.stop(1, 'SIGTERM')
   cluster.pause(2)
-  expect(await cluster.write(3, 'other v=0 99')).toBe('504 {"error":"timeout: stored on 1 of 2 nodes needed"}')
+  expect(await cluster.write(3, 'other v=0 99')).toBe(
+    '504 {"error":"timeout: stored on 1 of the 2 nodes that the write needs"}',
+  )
   expect(await cluster.write(3, 'm v=0 99')).toBe('503 {"error":"write needs 2 of 3 nodes, 1 is in contact"}')
   expect(await cluster.readinessOf(3)).toBe(503)
   await expect.poll(() => cluster.readinessOf(3, '?queries')).toBe(503)

@@ -244,7 +244,7 @@ test('other sizes are shares of the memory that the server may take', () => {
 
 test('parts that are larger than the whole are refused', () => {
   const environment = { HYPERBYTE_MEMORY_LIMIT: '1g', HYPERBYTE_DUCKDB_MEMORY_LIMIT: '2g' }
-  expect(() => loadConfig(sources({ environment }))).toThrow('memory.limit is less than its parts')
+  expect(() => loadConfig(sources({ environment }))).toThrow('memory.limit is less than the sum of')
 })
 
 test('a node of a cluster knows where it listens and whom it joins', () => {

@@ -185,7 +185,8 @@ needs('mount').describe('on a full disk', () => {
     fillUp()
     const refusal = await openAt(dataDir, {}).catch((error) => error)
     expect(refusal).toMatchObject({ code: 'no-space' })
-    const [, file] = /a start needs \d+ bytes more.* or move (\S+\.parquet) to another disk/.exec(refusal.message) ?? []
+    const [, file] =
+      /needs \d+ more bytes to start.* or move (\S+\.parquet) to another disk/.exec(refusal.message) ?? []
     const elsewhere = path.join(tmpdir(), `${path.basename(disk)}.parquet`)
     await copyFile(file, elsewhere)
     await rm(file)

@@ -54,7 +54,7 @@ test('a node that can call nobody is not ready, although the others call it', as
   const { cluster, leader, other, last } = await open()
   for (const { address } of [leader, other]) cluster.network.closedLinks.add(`${last.address} ${address}`)
   await cluster.wait(15)
-  expect(unreadiness(last, 'queries')).toMatch(/lacks the last \d+ s/)
+  expect(unreadiness(last, 'queries')).toMatch(/is \d+ s behind node/)
 })
 
 test('a node that is cut off from the leader alone is not ready for writes', async () => {
@@ -64,7 +64,7 @@ test('a node that is cut off from the leader alone is not ready for writes', asy
   expect([leader, other, last].map((node) => unreadiness(node))).toEqual([
     '',
     '',
-    `node ${last.id} does not get the changes of the leader, node ${leader.id}`,
+    `node ${last.id} is not receiving metadata changes from the leader, node ${leader.id}; check the network between them`,
   ])
 })
 
@@ -222,7 +222,7 @@ test('two nodes of five are not removed while only one of the rest has a confirm
   await cluster.write(leader, 'm,host=0 v=1 1')
   const remove = (node: DataNode) => cluster.on(leader, () => leader.running!.member.takeOut(node.id, true))
   await remove(lost[0])
-  await expect(remove(lost[1])).rejects.toThrow('only 1 of the 3 other nodes have all confirmed points')
+  await expect(remove(lost[1])).rejects.toThrow('only 1 of the 3 other nodes have received all acknowledged points')
 })
 
 test('with stale-max, a node serves clients only so long without a leader, also after a restart', async () => {

@@ -50,7 +50,7 @@ function detailsOf({
       : [`${counted(failed_days)} without a checksum; see hyperbyte debug damage and the log of each node below`]),
     ...(remaining_shard_groups > 0
       ? [
-          `${formatCounted(remaining_shard_groups, 'shard group')} after too many differences; repair these, and compare again`,
+          `${formatCounted(remaining_shard_groups, 'shard group')} that were skipped because of too many differences; repair the differences, and compare again`,
         ]
       : []),
   ]

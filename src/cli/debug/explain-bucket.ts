@@ -34,7 +34,7 @@ function describePlan({
   if (measurement === SHARED_LABEL) return `${count === 1 ? '1 file is' : `${count} files are`} repacked, ${size}`
   switch (reason) {
     case 'level':
-      return `${count} files of one level make one of the next, ${size}`
+      return `${count} files of one level are merged into one of the next level, ${size}`
     case 'rest':
       return `${count} files become one, ${size}`
     default:
@@ -45,7 +45,7 @@ function describePlan({
 function describeRest({ idle_s: idle, rest_s: rest }: DebugBucket): string {
   return idle === null
     ? 'the server has just started'
-    : `last write ${formatSeconds(idle)} ago, merged after ${formatSeconds(rest)} without writes`
+    : `last write ${formatSeconds(idle)} ago, merge is due after ${formatSeconds(rest)} without writes`
 }
 
 /** `0×3 1×1`: three files of level 0 and one of level 1. */

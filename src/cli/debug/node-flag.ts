@@ -36,7 +36,7 @@ export function chosenNodes(
 /** For a single node. */
 export function requireNode({ node = '0' }: NodeFlag): void {
   if (node === '0') return
-  throw new OperationError(`there is no node ${node}: this is a single node, number 0`, {
+  throw new OperationError(`there is no node ${node}: this server is not in a cluster, and its ID is 0`, {
     exit: 'missing',
     hint: 'hyperbyte debug topology lists the nodes',
   })

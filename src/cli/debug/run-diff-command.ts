@@ -148,7 +148,7 @@ async function compare({ a, b, flags, print, signal }: DiffRun): Promise<DiffRep
   if (retryCount > 0) print(`  ${retryCount} queries were repeated, which does not change the result`)
   const equalCount = files?.filter(({ rows_differ }) => !rows_differ).length ?? 0
   if (equalCount > 0)
-    print(`  ${equalCount} shard groups hold the same rows in different files, which is no difference`)
+    print(`  ${equalCount} shard groups hold the same rows in different files, which does not count as a difference`)
   return report
 }
 
@@ -250,7 +250,7 @@ function renderFiles({ database, retention_policy, measurement, bucket, a, b, ..
 
 function renderFile({ path, rows, min_time, max_time, sha256, hidden }: DebugFile): string {
   const name = path.slice(path.lastIndexOf('/') + 1)
-  const deletes = hidden === 0 ? '' : `, ${hidden} deletes hide rows of it`
+  const deletes = hidden === 0 ? '' : `, ${hidden} deletes hide some of its rows`
   return `${name} ${rows} rows ${min_time}..${max_time} sha256 ${sha256.slice(0, 12)}${deletes}`
 }
 

@@ -172,7 +172,7 @@ export function faultsOfInherited(inputs: readonly Input[]): string[] {
     .filter(({ isInherited }) => isInherited)
     .flatMap((input) => {
       const off = `HYPERBYTE_${inputVariable(input.kind, input.index, 'enabled')}=false`
-      return warningsOfInput(input).map((text) => `${text}. To do without it, set ${off}`)
+      return warningsOfInput(input).map((text) => `${text}. To start without this input, set ${off}`)
     })
 }
 

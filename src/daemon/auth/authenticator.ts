@@ -58,7 +58,7 @@ const FAILED: Authentication = { kind: 'refused', text: 'authorization failed' }
 const UNKNOWN_TOKEN: Authentication = { kind: 'refused', text: 'the token is unknown or revoked' }
 const UNCHECKED: Authentication = {
   kind: 'unchecked',
-  text: 'too many wrong passwords come from this address, and this one was not checked: try again',
+  text: 'too many wrong passwords come from this address, so this password was not checked: try again later',
 }
 
 type Password = Extract<PresentedCredentials, { kind: 'password' }>

@@ -18,7 +18,9 @@ export function checkDefaultLogins(meta: MetaState, values: ConfigValues): void 
   if (!needsLogins(meta) && meta.tokens !== undefined)
     throw new ConfigError([`${values['data.dir']} has tokens, but nothing would check them; ${AUTH_CHOICES}`])
   if (meta.keepsLogins && values['cluster.bind-address'] !== null && values['cluster.secret'] === '')
-    throw new ConfigError([`${values['data.dir']} has run with authentication, so its nodes need cluster.secret`])
+    throw new ConfigError([
+      `${values['data.dir']} was used with authentication, so the cluster needs cluster.secret; set the same value on every node`,
+    ])
 }
 
 /**

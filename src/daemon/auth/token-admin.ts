@@ -57,7 +57,7 @@ const UNRESTRICTED_CLIENT: TokenClient = {
   isOpenByDefault: false,
   onChange: () => {},
 }
-const UNCHECKED = `this server would check no token, because nobody has chosen whether it needs logins; ${AUTH_CHOICES}, and restart it`
+const UNCHECKED = `this server would not check the token, because http.auth-enabled is not set; ${AUTH_CHOICES}, and restart it`
 
 /** A token that the client may not manage counts as missing. */
 export function tokenAdminOf(

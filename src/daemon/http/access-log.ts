@@ -114,7 +114,10 @@ export class AccessLog {
     try {
       this.#file = openSync(path, 'a', 0o640)
     } catch (error) {
-      this.#log.error('cannot open the access log, its lines go to stderr', { path, reason: (error as Error).message })
+      this.#log.error('cannot open the access log, so its lines go to stderr', {
+        path,
+        reason: (error as Error).message,
+      })
     }
   }
 

@@ -24,7 +24,7 @@ import { STATUS_OF_ERROR } from './status-of-error.ts'
 import { describeMissingRoute, isV2Path, V2_PATH } from './v2-error.ts'
 
 const NO_VERSION_3 =
-  'of the API of InfluxDB 3, this server has only write_lp, query_sql, query_influxql and configure/database'
+  'this server supports only these routes of InfluxDB 3: write_lp, query_sql, query_influxql and configure/database'
 
 export function handleRequest(
   context: ServerContext,

@@ -114,7 +114,7 @@ export class Batcher {
     }
     if (warning === null || this.#isWarned) return
     this.#isWarned = true
-    this.#services.log.warn('an input stores doubtful points', {
+    this.#services.log.warn('an input is storing points that may not be what the sender meant', {
       client: this.#clientOf(sender).address,
       reason: warning,
     })

@@ -38,7 +38,9 @@ export class BackupCalls {
       try {
         replaceFileSync(this.#path, `${JSON.stringify(call)}\n`)
       } catch (error) {
-        log.warn(`cannot write ${this.#path}, so a restart ends that warning`, { error })
+        log.warn(`cannot write ${this.#path}, so the warning about influx backup will disappear at the next restart`, {
+          error,
+        })
       }
     })
   }
@@ -51,7 +53,7 @@ export class BackupCalls {
 }
 
 function describe({ command, client, atMs }: BackupCall): string {
-  return `influx ${command} by ${client} failed at ${new Date(atMs).toISOString()}, because this server lacks InfluxDB's routes for it`
+  return `influx ${command} by ${client} failed at ${new Date(atMs).toISOString()}, because this server does not have InfluxDB's backup API`
 }
 
 /** A file that is missing or damaged must not stop the start. */

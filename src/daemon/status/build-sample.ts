@@ -144,7 +144,7 @@ function nodeOf(id: string, facts: SampleFacts, storage: StorageInsight, section
       {
         name: 'stored data',
         isPassing: damages.length === 0,
-        message: damages.length === 0 ? 'nothing is known to be lost' : describeDamages(damages),
+        message: damages.length === 0 ? 'no data loss has been detected' : describeDamages(damages),
       },
       ...safetySection
         .reasons(engine.failedChecks())

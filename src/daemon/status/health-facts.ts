@@ -55,7 +55,8 @@ function expiringTokens({ tokens = [] }: MetaState, nowMs: number): Pick<HealthF
   if (ending.length === 0) return {}
   const named = ending.sort((a, b) => b.expiresMs! - a.expiresMs!).slice(0, 3)
   const texts = named.map(({ name, expiresMs }) => `the token ${name} ${describeEnd(expiresMs!, nowMs)}`)
-  if (ending.length > named.length) texts.push(`${ending.length - named.length} more expire no later`)
+  if (ending.length > named.length)
+    texts.push(`${ending.length - named.length} more expire earlier or have already expired`)
   return { expiring_tokens: texts.join('; ') }
 }
 

@@ -224,11 +224,14 @@ function stateOf({ state, behind_s }: ClusterMember, own: NodeSample['state']): 
 function clockProbe(ms: number): NodeSample['probes'][number] {
   const isPassing = Math.abs(ms) <= CLOCK_MS_MAX
   const difference = `${(Math.abs(ms) / 1000).toFixed(1)} s ${ms > 0 ? 'ahead' : 'behind'}`
-  return { name: 'clock', isPassing, message: isPassing ? 'the same as that of the node you ask' : difference }
+  return { name: 'clock', isPassing, message: isPassing ? 'in sync with the responding node' : difference }
 }
 
 function pointsProbe(dayCount: number): NodeSample['probes'][number] {
-  const message = dayCount === 0 ? 'the same as on the other nodes' : `${dayCount} days differ from other nodes`
+  const message =
+    dayCount === 0
+      ? 'the same as on the other nodes'
+      : `the points of ${dayCount} days differ from those on other nodes`
   return { name: 'points', isPassing: dayCount === 0, message }
 }
 

@@ -12,7 +12,7 @@ export interface SwitchWatch {
 const OPT_IN: SwitchProblem = {
   code: 'influxdb_version',
   severity: 'notice',
-  text: 'this server has taken the place of InfluxDB 2.x, but still follows the rules of version 1',
+  text: 'this server has replaced InfluxDB 2.x, but still behaves like InfluxDB 1.x where the two differ',
   hint: 'run hyperbyte influxdb-version 2, which first lists what would change',
 }
 

@@ -149,7 +149,10 @@ export class ClickHouseRows implements RowStore, SharedNames {
     await this.#servers.createTables(ifOwned !== 'adopt' && meta.databases.size === 0)
     this.#servers.checkCurrent(FIRST_SHARD)
     for (const { creationFault } of this.#servers.states) {
-      if (creationFault !== null) options.log.warn('a replica of ClickHouse is left out', { error: creationFault })
+      if (creationFault !== null)
+        options.log.warn('could not create the tables on a ClickHouse replica, so the server does not use it for now', {
+          error: creationFault,
+        })
     }
     const isNew = meta.databases.size === 0 && meta.users.size === 0 && !meta.tokens
     if (ifOwned === 'adopt' && isNew) await this.#changes.begin(await this.#meta.adopt(this.#newId()), 'clickhouse')
@@ -204,7 +207,7 @@ export class ClickHouseRows implements RowStore, SharedNames {
   async waitForRoom(): Promise<void> {
     this.checkReadable()
     if (this.#inserts.waitingBytes > this.#state.options.memoryBytesMax) {
-      throw new HyperbyteError('unavailable', 'too many points wait for ClickHouse; try again')
+      throw new HyperbyteError('unavailable', 'too many points are waiting to be inserted into ClickHouse; try again')
     }
     // The types of a dropped measurement must not let a point pass.
     if (this.#mirror.isBehind) await this.#mirror.look()

@@ -6,5 +6,5 @@ export type AskedConsistency = Consistency | 'any'
 
 /** For a read with `all`. `nodes`: their numbers, as a list. */
 export function silentNodesWarning(nodes: string): string {
-  return `no response from node ${nodes}: points that are only there are missing`
+  return `no response from node ${nodes}: points that no other node has are missing from the result`
 }

@@ -154,10 +154,13 @@ export class Retention implements RetentionControl {
     const { log } = this.#state.options
     const held = await this.#count(this.#expiredGroups({ isHeld: true }))
     if (held.length > 0 && this.#held.length === 0) {
-      log.warn('the clock has jumped ahead; expired shard groups are kept until as much time has really passed', {
-        shardGroups: held.length,
-        hint: 'if the clock is correct: hyperbyte debug retention --accept-clock',
-      })
+      log.warn(
+        'the clock has jumped ahead; shard groups that expired because of the jump are kept until that time has really passed',
+        {
+          shardGroups: held.length,
+          hint: 'if the clock is correct: hyperbyte debug retention --accept-clock',
+        },
+      )
     }
     this.#held = held
     // Go on when the disk is full, because retention makes room. The next look saves the note again.

@@ -137,7 +137,10 @@ export function repairsAfter(state: MetaState, command: MetaCommand): readonly R
     (repair) => isHit(repair) && isRunning(repair) && (!repair.isDropped || repair.slice !== null),
   )
   if (needy === undefined) return list.filter((repair) => !isHit(repair))
-  throw new HyperbyteError('conflict', `repair ${needy.id} still needs its copy; use DROP REPAIR ${needy.id}`)
+  throw new HyperbyteError(
+    'conflict',
+    `repair ${needy.id} still needs its copy of the original points; use DROP REPAIR ${needy.id}`,
+  )
 }
 
 /** The repairs of the same database that came after this one and are in force, newest first. */

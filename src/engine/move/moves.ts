@@ -120,7 +120,7 @@ export class Moves {
         if (state.meta.move !== undefined) await writer.applyMeta({ kind: 'mark-move', id, mark: null })
         return
       default:
-        throw new HyperbyteError('invalid', 'this is no step of a move')
+        throw new HyperbyteError('invalid', 'the request is not a valid step of a move')
     }
   }
 

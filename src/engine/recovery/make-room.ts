@@ -81,7 +81,7 @@ async function adviceFor(dataDir: string): Promise<string> {
   const missing = Math.max(bsize, needed - bavail * bsize)
   const files = (await filesIn(dataFolderOf(dataDir))).filter(({ byteCount }) => byteCount >= missing)
   const [smallest] = files.sort((a, b) => a.byteCount - b.byteCount)
-  const text = `the disk of ${dataDir} is full: a start needs ${missing} bytes more. Remove or move other files on this disk`
+  const text = `the disk of ${dataDir} is full: the server needs ${missing} more bytes to start. Remove or move other files on this disk`
   if (smallest === undefined) return text
   return `${text}, or move ${smallest.name} to another disk, start the server, DROP data that you do not need, and move the file back. Until then its rows are missing`
 }

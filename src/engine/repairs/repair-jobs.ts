@@ -242,7 +242,11 @@ export class RepairJobs {
     const { trustedClock } = this.#deps.state
     const isDue =
       repair.isDropped || repair.isAutomatic || (await trustedClock.hasPassedForQuorum(repair.endedNs!, COPY_KEPT_NS))
-    if (!isDue) throw new HyperbyteError('unavailable', 'the clock is in doubt')
+    if (!isDue)
+      throw new HyperbyteError(
+        'unavailable',
+        'the copy of the original points is kept for now, because the clock may be wrong',
+      )
     await this.dropCopy(repair)
   }
 

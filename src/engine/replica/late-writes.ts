@@ -115,8 +115,12 @@ export class LateWrites {
     const removed = this.counts.removedCount - before.removedCount
     const targets = removals.map(({ database, measurement }) => (measurement ? `${database}.${measurement}` : database))
     const fields = { removals: [...new Set(targets)].slice(0, TARGET_COUNT_MAX).join(' '), kept, removed }
-    if (removed > 0) log.warn('a removal has taken points that this node accepted without knowing of it', fields)
-    else if (kept > 0) log.info('kept points that this node accepted without knowing of a removal', fields)
+    if (removed > 0)
+      log.warn(
+        'a delete or drop also removed points that this node had accepted before it learned of that statement',
+        fields,
+      )
+    else if (kept > 0) log.info('kept points that this node had accepted before it learned of a delete or drop', fields)
     if (!isWhole) log.error(LATE_WRITES_CUT, fields)
   }
 

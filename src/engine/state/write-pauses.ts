@@ -125,7 +125,7 @@ export class WritePauses {
 
   async #settle(phase: MovePhase): Promise<void> {
     for (let waitedMs = 0; this.#state.meta.move?.phase !== phase; waitedMs += POLL_MS) {
-      if (waitedMs >= MARK_WAIT_MS_MAX) throw new HyperbyteError('conflict', 'it has not learnt of the move yet')
+      if (waitedMs >= MARK_WAIT_MS_MAX) throw new HyperbyteError('conflict', 'the node has not learned of the move yet')
       await sleep(POLL_MS)
     }
     await Promise.allSettled(this.#running.keys())

@@ -56,13 +56,13 @@ export class Ownership {
     const { requests, coldFiles } = this.#deps
     const found = await this.#read(note)
     if (found === null && coldFiles().length > 0) {
-      const text = `${requests.location} has no ${tokenKeyOf(note.owner)}, so no file moves`
+      const text = `${requests.location} has no ${tokenKeyOf(note.owner)}, so the server moves no files to S3`
       throw new HyperbyteError('unavailable', `${text}; check tier.url, and if it is right, run hyperbyte tier claim`)
     }
     this.isForeign = found !== null && !note.tokens.includes(found)
     if (this.isForeign) {
-      const text = `a copy of this data directory uses ${requests.location}/${note.owner}, so this server only reads there`
-      throw new HyperbyteError('conflict', `${text}; stop the other one for good, then run hyperbyte tier claim`)
+      const text = `a copy of this data directory uses ${requests.location}/${note.owner}, so this server only reads from that location`
+      throw new HyperbyteError('conflict', `${text}; stop the other server permanently, then run hyperbyte tier claim`)
     }
     return found
   }

@@ -182,7 +182,7 @@ export class TopSession implements StateStore {
     try {
       this.#recorder?.record(sample)
     } catch (error) {
-      this.dispatch({ kind: 'notice', text: `not recorded: ${(error as Error).message}` })
+      this.dispatch({ kind: 'notice', text: `could not record this sample: ${(error as Error).message}` })
     }
   }
 
@@ -226,7 +226,7 @@ export class TopSession implements StateStore {
         break
       case 'copy':
         this.#surroundings.copy(effect.text)
-        this.#say('copied, if the terminal allows it')
+        this.#say('copied to the clipboard, if your terminal allows that')
         break
       case 'save':
         this.#save()
@@ -271,7 +271,7 @@ export class TopSession implements StateStore {
     try {
       this.#say(await this.#source.act(action))
     } catch (error) {
-      this.#say(`refused: ${(error as Error).message}`)
+      this.#say(`the action failed: ${(error as Error).message}`)
     }
     this.#wake()
   }
@@ -283,9 +283,9 @@ export class TopSession implements StateStore {
     const text = buildFrame(state, state.rows - 1).lines.map((line) => `${plainText(line).trimEnd()}\n`)
     try {
       writeFileSync(path, text.join(''), { flag: 'wx' })
-      this.#say(`written to ${path}`)
+      this.#say(`saved this view to ${path}`)
     } catch (error) {
-      this.#say(`not written: ${(error as Error).message}`)
+      this.#say(`could not save this view: ${(error as Error).message}`)
     }
   }
 }

@@ -125,7 +125,7 @@ function notesOf({ traces, seriesCount, isMixed, rest, endMs }: ChartData, unit:
     ...(seriesCount > traces.length
       ? [`Only ${traces.length} of ${count} series are drawn; the rest span ${printRest()}. Filter with WHERE.`]
       : []),
-    ...(endMs === 0 ? ['The result has no times of its own. Add GROUP BY time().'] : []),
+    ...(endMs === 0 ? ['The result has no timestamps to draw. Add GROUP BY time().'] : []),
     ...(isMixed ? ['A line has several values at one time. Separate its series with GROUP BY.'] : []),
   ]
 }

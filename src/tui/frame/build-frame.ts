@@ -46,22 +46,22 @@ export interface ScreenFrame {
 }
 
 const GENERAL: readonly (readonly [string, string])[] = [
-  ['1 … 9, 0, Tab', 'views'],
-  ['↑ ↓ j k PgUp PgDn g G', 'move'],
-  ['Enter, Esc', 'open, go back'],
-  ['s S ← →', 'sort by the next column, reverse, choose the column'],
+  ['1 … 9, 0, Tab', 'switch to another view'],
+  ['↑ ↓ j k PgUp PgDn g G', 'move the selection'],
+  ['Enter, Esc', 'open the selected row, go back'],
+  ['s S ← →', 'sort by next column, reverse order, pick a column'],
   ['/', 'filter: text, !text, db:telegraf, rows>10k'],
-  [':', 'command; Tab completes'],
-  ['n', 'next thing that needs attention'],
-  ['space', 'pause, continue'],
+  [':', 'type a command; Tab completes it'],
+  ['n', 'go to the next problem or notice'],
+  ['space', 'pause or resume the updates'],
   ['+ -', 'refresh faster, slower'],
   ['w', 'time span of the charts: 1, 5, 15, 60 minutes'],
-  ['y', 'copy the row (the terminal has to allow it)'],
-  ['p', 'write this view to a file'],
+  ['y', 'copy the selected row to the clipboard'],
+  ['p', 'save this view to a text file'],
   ['q, Ctrl-C', 'quit'],
 ]
 
-const DATA_RANGE = ['w', 'range of a chart: 24h, 7d, 30d, all, 1h'] as const
+const DATA_RANGE = ['w', 'time range of a chart: 24h, 7d, 30d, all, 1h'] as const
 
 /** `height`: the rows of the terminal minus one, because a full screen would scroll. */
 export function buildFrame(state: TopState, height: number): ScreenFrame {
@@ -111,7 +111,7 @@ function messageLines(text: string, tone: Tone, width: number): Line[] {
 /** The nodes know each other's cluster addresses, but not those at which clients reach them. */
 function failoverLines({ connection, sample }: TopState): Line[] {
   if (connection.kind !== 'lost' || (sample?.nodes.length ?? 0) <= 1) return []
-  return [lineOf(span(' ▲ with a --host for each node, top goes on through another one', 'warning'))]
+  return [lineOf(span(' ▲ give one --host for each node, so that top can switch to another node', 'warning'))]
 }
 
 interface Body {
@@ -302,8 +302,8 @@ function keyLine(keys: readonly (readonly [string, string])[]): Line {
 function helpLines(state: TopState, width: number): Line[] {
   const own = allowedActions(state).map(({ key, title }) => [key, title] as const)
   const more: (readonly [string, string])[] = [
-    ...(state.view === 'queries' ? [['t', 'running queries, statements'] as const] : []),
-    ...(state.replay === null ? [] : [['← →', 'earlier, later sample'] as const]),
+    ...(state.view === 'queries' ? [['t', 'switch between running queries and statements'] as const] : []),
+    ...(state.replay === null ? [] : [['← →', 'show the previous or the next sample'] as const]),
     ...own,
   ]
   const lines: Line[] = [lineOf(span(' KEYS', 'bold')), []]
@@ -311,6 +311,7 @@ function helpLines(state: TopState, width: number): Line[] {
   for (const [keys, text] of [...general, ...more]) {
     lines.push(lineOf('  ', span(fitText(keys, Math.min(24, Math.floor(width / 3))), 'accent'), ' ', span(text)))
   }
-  if (state.settings.isReadOnly) lines.push([], lineOf(span('  --readonly: nothing here changes the server', 'dim')))
+  if (state.settings.isReadOnly)
+    lines.push([], lineOf(span('  --readonly is set, so the keys that change the server are disabled', 'dim')))
   return lines
 }

@@ -131,7 +131,7 @@ function nodeItems(node: NodeSample, sample: ServerSample, rates: Rates | null):
     add('disk-forecast', `disk full in about ${formatAbout(fullInSeconds)} at today's rate`, 'storage')
   }
   if (eventLoopDelaySeconds > EVENT_LOOP_DELAY_SECONDS_MAX) {
-    add('event-loop', `event loop late by ${formatLatency(eventLoopDelaySeconds)}`, 'nodes')
+    add('event-loop', `event loop is delayed by ${formatLatency(eventLoopDelaySeconds)}`, 'nodes')
   }
   const serverErrors = rates?.nodes.get(id)?.serverErrors ?? 0
   if (serverErrors > 0 && refusals.length === 0) {
@@ -175,6 +175,6 @@ function jobItems(sample: ServerSample): AttentionItem[] {
 function storageItems({ storage }: ServerSample): AttentionItem[] {
   const { mergeQueueCount, mergeQueueBytes } = storage
   if (mergeQueueCount <= MERGE_QUEUE_COUNT_MAX) return []
-  const text = `${mergeQueueCount} merges wait (${formatBytes(mergeQueueBytes)})`
+  const text = `${mergeQueueCount} merges are waiting (${formatBytes(mergeQueueBytes)})`
   return [{ id: 'merge-queue', severity: 'notice', text, view: 'storage', rowId: '' }]
 }

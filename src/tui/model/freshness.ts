@@ -9,7 +9,7 @@ export function isStale({ nowMs, sampledAtMs, settings, sample, replay }: TopSta
   return sample !== null && replay === null && nowMs - sampledAtMs > MISSED_MAX * settings.refreshMs + 1000
 }
 
-export const BLIND_TEXT = 'no current sample, so the state is unknown'
+export const BLIND_TEXT = 'no recent data from the server, so its health is unknown'
 
 export function isBlind(state: TopState): boolean {
   return state.connection.kind !== 'live' || isStale(state)

@@ -59,7 +59,9 @@ export function missingNodeLines(sample: ServerSample | null): Line[] {
   if (sample === null || sample.nodes.length <= 1) return []
   const names = sample.nodes.filter(({ work }) => !work).map(({ id }) => `${labelOf(sample, id)} (no answer)`)
   if (names.length === 0) return []
-  const text = hasNodeWork(sample) ? `not included: ${names.join(', ')}` : 'this server reports only its own node'
+  const text = hasNodeWork(sample)
+    ? `not included: ${names.join(', ')}`
+    : 'this server does not report on the other nodes'
   return [lineOf(span(` ▲ ${text}`, 'warning'))]
 }
 

@@ -187,7 +187,10 @@ function setRefresh(state: TopState, refreshMs: number): Transition {
 
 function nextWindow(state: TopState): Transition {
   const windowMs = WINDOWS_MS[(WINDOWS_MS.indexOf(state.settings.windowMs) + 1) % WINDOWS_MS.length]
-  return notice({ ...state, settings: { ...state.settings, windowMs } }, `charts show ${windowMs / 60_000} min`)
+  return notice(
+    { ...state, settings: { ...state.settings, windowMs } },
+    `the charts show the last ${windowMs / 60_000} min`,
+  )
 }
 
 function nextDataRange(state: TopState): Transition {
@@ -229,10 +232,10 @@ function switchQueryTable(state: TopState): Transition {
 function stepActionKey(state: TopState, name: string): Transition {
   const action = VIEWS[state.view].actions.find(({ key }) => key === name)
   if (action === undefined) return only(state)
-  if (!allowedActions(state).includes(action)) return notice(state, '--readonly: actions are disabled')
+  if (!allowedActions(state).includes(action)) return notice(state, 'this action is disabled by --readonly')
   const row = selectedRow(state)
   const prepared = action.prepare(state, row)
-  if (prepared === null) return notice(state, `${action.title}: nothing to do here`)
+  if (prepared === null) return notice(state, `${action.title}: not available for this selection`)
   if (typeof prepared === 'string') return notice(state, `${action.title}: ${prepared}`)
   if ('kind' in prepared) return enter(row === null ? state : setLook(state, { selectedId: row.id }), prepared)
   return only({ ...state, input: { kind: 'confirm', confirmation: prepared } })
@@ -400,7 +403,7 @@ function runSet(state: TopState, name: string, value: string): Transition {
   }
   const charts = CHART_NAMES.find((each) => each === value)
   if (name === 'charts' && charts !== undefined) return only({ ...state, settings: { ...settings, charts } })
-  return notice(state, 'set refresh, window or charts; Tab shows the values')
+  return notice(state, 'set takes refresh, window or charts, and a value; Tab shows the choices')
 }
 
 function parseMs(text: string): number {

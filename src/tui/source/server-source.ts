@@ -61,7 +61,7 @@ export class ServerSampleSource implements SampleSource {
       return await this.#ask(request, signal)
     } catch (error) {
       const isDenied = error instanceof ClientError && error.kind === 'denied'
-      const advice = isDenied ? `; this page needs a login that may read ${request.database}` : ''
+      const advice = isDenied ? `; this page needs a login with read access to ${request.database}` : ''
       return { kind: 'failed', reason: (error as Error).message + advice }
     }
   }
@@ -77,7 +77,7 @@ export class ServerSampleSource implements SampleSource {
         return `query ${action.id} is ending`
       case 'compact':
         await client.postJson('/api/v1/compact')
-        return 'compaction has started; view 8 shows it'
+        return 'compaction has started; press 8 to see its progress'
       case 'cancel-job':
         if (action.node !== undefined) await cancelOn(action.node, { job: action.id })
         else await client.postJson('/api/v1/jobs/cancel', { search: { id: action.id } })

@@ -100,7 +100,9 @@ function prepareChart(state: TopState, row: Row | null): Crumb | string {
   if (!showsFields(state) || row === null) return 'open a measurement or a series, and select a field'
   const rows = isTag(row) ? columnTable(state).rows : [row]
   const field = rows.find(({ cells }) => cells['type'].value !== 'string')
-  return field === undefined ? 'strings cannot be drawn' : crumb('field', String(field.cells['name'].value))
+  return field === undefined
+    ? 'a string field cannot be drawn as a chart'
+    : crumb('field', String(field.cells['name'].value))
 }
 
 function prepareAges(state: TopState, row: Row | null): Crumb | string | null {
@@ -184,7 +186,7 @@ function databaseTable({ sample, rates }: TopState): DisplayTable {
         ...storedCells(database, isKnown),
       },
     })),
-    emptyText: 'there is no database yet; CREATE DATABASE creates one',
+    emptyText: 'there is no database yet; create one with CREATE DATABASE',
     isText: false,
   }
 }

@@ -52,7 +52,7 @@ function jobTable(state: TopState): DisplayTable {
     rows: jobsOf(state.sample)
       .reverse()
       .map((job) => ({ id: job.key, cells: jobCells(job, state) })),
-    emptyText: 'no job has run since the start',
+    emptyText: 'no background job has run since the server started',
     isText: false,
   }
 }

@@ -47,7 +47,7 @@ function eventTable({ sample }: TopState): DisplayTable {
     rows: eventsOf(sample)
       .reverse()
       .map((event) => ({ id: event.key, cells: eventCells(event, labelOf(sample, event.node)) })),
-    emptyText: 'nothing has happened yet',
+    emptyText: 'the server has logged no events yet',
     isText: false,
   }
 }

@@ -78,7 +78,7 @@ function trafficLines(state: TopState, { id, http }: NodeSample): string[] {
   return [
     row(
       'requests',
-      `${formatCount(http.requestCount)} in all`,
+      `${formatCount(http.requestCount)} in total`,
       `${http.activeCount} active`,
       `${formatCount(http.clientErrorCount)} × 4xx`,
       `${formatCount(http.serverErrorCount)} × 5xx`,
@@ -104,7 +104,7 @@ function trafficLines(state: TopState, { id, http }: NodeSample): string[] {
 
 function latencies({ boundsSeconds, counts }: HistogramSample): string[] {
   const at = (share: number) => formatLatency(quantileOf(boundsSeconds, counts, share))
-  return [`p50 ${at(0.5)}`, `p90 ${at(0.9)}`, `p99 ${at(0.99)}`, `p99.9 ${at(0.999)}`, 'since the start']
+  return [`p50 ${at(0.5)}`, `p90 ${at(0.9)}`, `p99 ${at(0.99)}`, `p99.9 ${at(0.999)}`, 'since server start']
 }
 
 function sqlLines({ sqlProcessCount, sqlProcessBytes, sqlProcessFailureCount }: NodeSample): string[] {
@@ -149,7 +149,7 @@ function fileLines(node: NodeSample): string[] {
   const { walBytes, walSyncCount, walKeptBytes, walOldestSequence } = node
   const kept = walKeptBytes === 0 ? [] : [`${formatBytes(walKeptBytes)} kept, from record ${walOldestSequence}`]
   return [
-    row('WAL', `${formatBytes(walBytes)} not in files yet`, `${formatCount(walSyncCount)} syncs`, ...kept),
+    row('WAL', `${formatBytes(walBytes)} not flushed yet`, `${formatCount(walSyncCount)} syncs`, ...kept),
     row(
       'memtables',
       formatBytes(node.memtableBytes),

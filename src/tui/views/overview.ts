@@ -154,7 +154,7 @@ function attentionPanel(state: TopState, width: number): Panel {
   if (isBlind(state)) items.unshift(wrapBeside(lineOf(' ', span('▲', 'warning'), ' '), BLIND_TEXT, width - 1))
   else if (items.length === 0) items.push([lineOf(' ', span('✓', 'ok'), ' nothing needs attention')])
   const backup = state.attention.some(({ id }) => id === 'backup') ? [] : backupLines(state.sample)
-  const panel = listPanel('ATTENTION', items, 'n shows the next')
+  const panel = listPanel('ATTENTION', items, 'press n for the next')
   return { ...panel, shrinkRank: 3, lineCountMin: 2 + items[0].length, lines: [...panel.lines, ...backup] }
 }
 
@@ -176,7 +176,7 @@ function backupLines(sample: ServerSample | null): Line[] {
   if (sample === null || sample.backup === null || sample.backup.time === '') return []
   const { time, isWhole, isVerified } = sample.backup
   const age = formatSpan((Date.parse(sample.time) - Date.parse(time)) / 1000)
-  const more = `${isVerified ? ', verified' : ''}${isWhole ? '' : ', only a part'}`
+  const more = `${isVerified ? ', verified' : ''}${isWhole ? '' : ', partial'}`
   return [lineOf(' ', span(isWhole ? '✓' : '·', isWhole ? 'ok' : 'dim'), ` last backup ${age} ago${more}`)]
 }
 

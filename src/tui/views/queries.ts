@@ -170,11 +170,11 @@ function statementPage({ sample }: TopState, { id, text }: Crumb): DisplayTable 
   const statement = statementsOf(sample).find(({ key }) => key === id)
   const head =
     statement === undefined
-      ? [' no longer among the most frequent ones']
+      ? [' this statement is no longer among the most frequent ones']
       : [
           ` calls         ${statement.callCount}, ${statement.errorCount} of them failed`,
-          ` time          mean ${formatLatency(meanOf(statement))}, p99 ${formatLatency(statement.p99Seconds)}, max ${formatLatency(statement.maxSeconds)}, in all ${formatLatency(statement.totalSeconds)}`,
-          ` rows          ${formatCount(statement.rowCount)} in all`,
+          ` time          mean ${formatLatency(meanOf(statement))}, p99 ${formatLatency(statement.p99Seconds)}, max ${formatLatency(statement.maxSeconds)}, total ${formatLatency(statement.totalSeconds)}`,
+          ` rows          ${formatCount(statement.rowCount)} in total`,
           ` database      ${statement.database}`,
           ...(statement.panel ? [` slowest panel ${statement.panel}`] : []),
           ` last          ${formatClock(statement.lastAt)} UTC`,
@@ -209,7 +209,7 @@ function prepareExplain(state: TopState, row: Row | null): Crumb | string | null
   const isRow = crumb === undefined && state.queryTable === 'running' && row !== null
   if (query === null && !isRow) return null
   const text = query?.text ?? String(row!.cells['text'].value)
-  if (text.startsWith('/* SQL */')) return 'only InfluxQL has a plan to show, and this statement is SQL'
+  if (text.startsWith('/* SQL */')) return 'this statement is SQL, and top can explain only InfluxQL'
   return /^\s*select/i.test(text) ? { kind: 'explain', id: query?.id ?? row!.id, title: 'plan', text } : null
 }
 

@@ -69,6 +69,6 @@ function linkPage({ sample }: TopState, id: string): DisplayTable {
   if (link === undefined) return textTable([], `there is no link ${id} any more`)
   return textTable([
     ` ${labelOf(sample, link.to)} lacks ${formatCount(link.entryCount)} records that clients wrote to ${labelOf(sample, link.from)}`,
-    ` the oldest has been waiting for ${formatSpan(link.lagSeconds)}`,
+    ` the oldest of these records has been waiting for ${formatSpan(link.lagSeconds)}`,
   ])
 }

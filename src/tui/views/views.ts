@@ -50,7 +50,7 @@ export function allowedActions({ view, settings }: TopState): readonly ViewActio
 /** A text when this server has no data for the view, else null. */
 export function missingText({ sample, view }: TopState): string | null {
   if (sample?.product !== 'influxdb' || INFLUXDB_VIEWS.has(view)) return null
-  return `this is InfluxDB ${sample.version}, which has data only for the views 1, 5 and 6`
+  return `this is InfluxDB ${sample.version}, so top can show only the views 1, 5 and 6`
 }
 
 export function shownTable(state: TopState): ShownTable {

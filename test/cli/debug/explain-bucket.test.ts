@@ -27,16 +27,16 @@ const BUCKET: DebugBucket = {
 }
 
 test.each([
-  [{}, 'due: 4 files of one level make one of the next, 4.00 KiB'],
+  [{}, 'due: 4 files of one level are merged into one of the next level, 4.00 KiB'],
   [{ at_rest: true, reason: 'rest' }, 'due: 4 files become one, 4.00 KiB'],
   [{ reason: 'hidden', hidden_files: 1 }, 'due: 1 file has deleted rows, 4.00 KiB are rewritten'],
   [
     { retry_s: 180 },
-    'due: 4 files of one level make one of the next, 4.00 KiB; the last merge failed, the next try is in 3m00s',
+    'due: 4 files of one level are merged into one of the next level, 4.00 KiB; the last merge failed, the next try is in 3m00s',
   ],
   [
     { verdict: 'early', reason: 'rest' },
-    'only on request: 4 files become one, 4.00 KiB, but it still receives writes (last write 12s ago, merged after 20m00s without writes)',
+    'only on request: 4 files become one, 4.00 KiB, but it still receives writes (last write 12s ago, merge is due after 20m00s without writes)',
   ],
   [
     { verdict: 'early', reason: 'rest', idle_s: null },

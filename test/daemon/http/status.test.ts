@@ -58,7 +58,7 @@ describe('the other documents', () => {
     expect(await get('columns?db=d&measurement=m')).toEqual({ fields: [], tags: [] })
     expect(await get('statements')).toEqual({ statements: [], running: [] })
     expect(await get('measurements?db=gone')).toEqual({ error: 'database not found: gone' })
-    expect(await get('events?after=x')).toEqual({ error: 'after is the sequence of an event' })
+    expect(await get('events?after=x')).toEqual({ error: 'after must be the sequence number of an event' })
   })
 
   it('a compaction is a job that ends, and leaves a record', async () => {

@@ -143,7 +143,7 @@ describe('a session', () => {
     source.failure = new ClientError('conflict', 'a compaction is running')
     session.type('7Cy')
     await pass(1)
-    expect(session.state.notice?.text).toBe('refused: a compaction is running')
+    expect(session.state.notice?.text).toBe('the action failed: a compaction is running')
   })
 
   it('ends with q', async () => {

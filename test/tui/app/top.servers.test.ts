@@ -52,7 +52,7 @@ function open(args: readonly string[], options: Parameters<typeof openTerminal>[
 
 /** A sample has come. On a busy machine the server may be right to say that its event loop is late. */
 function hasSample(text: string): boolean {
-  return text.includes('● healthy') || text.includes('DEGRADED (event loop late')
+  return text.includes('● healthy') || text.includes('DEGRADED (event loop is delayed')
 }
 
 function isWhole(text: string): boolean {
@@ -134,7 +134,7 @@ describe('on a terminal', () => {
     await terminal.waitFor('a sample', hasSample)
     end(terminal)
     expect(await terminal.ended).toBe(exitCode)
-    const lastWord = new RegExp(`${server.url}: (healthy|degraded \\(event loop late)`)
+    const lastWord = new RegExp(`${server.url}: (healthy|degraded \\(event loop is delayed)`)
     await terminal.waitFor('the last word', (text) => lastWord.test(text))
     expect(terminal.screen()).toBe('normal')
     expect(terminal.isCursorShown()).toBe(true)
@@ -314,7 +314,7 @@ needs('influxd').test('shows an InfluxDB 1.x server as far as it can', async () 
     terminal.type('6')
     await terminal.waitFor('its queries', (text) => text.includes('SHOW QUERIES'))
     terminal.type('7')
-    await terminal.waitFor('why not', (text) => text.includes('which has data only for the views 1, 5 and 6'))
+    await terminal.waitFor('why not', (text) => text.includes('so top can show only the views 1, 5 and 6'))
     terminal.type('q')
     expect(await terminal.ended).toBe(0)
   } finally {

@@ -9,6 +9,6 @@ test.each([
   ['an old sample', { ...live, nowMs: live.nowMs + 60_000 }],
 ])('with %s, the dashboard does not say that all is well', (_, state) => {
   expect(frameText(live)).toContain('nothing needs attention')
-  expect(frameText(state)).toContain('the state is unknown')
+  expect(frameText(state)).toContain('its health is unknown')
   expect(frameText(press(state, 'n').state)).not.toMatch(/nothing needs attention|healthy/)
 })

@@ -92,7 +92,7 @@ test('the chart of one series has no other, whatever its tags are', async () => 
 
 test('a page without a chart says why', async () => {
   expect(await screenOf('air', 'a enter G c')).toContain('no points in this range: the newest point was at')
-  expect(await screenOf('air', 'enter down enter')).toContain('strings cannot be drawn')
+  expect(await screenOf('air', 'enter down enter')).toContain('a string field cannot be drawn')
 })
 
 test('the range of all points has old and future ones', async () => {

@@ -27,7 +27,10 @@ export async function serveFlight(context: ServerContext, exchange: Exchange, id
       'Arrow Flight needs HTTP/2 up to this server, and gRPC-Web is not supported; or use /api/v3/query_sql',
     )
   if (method !== 'DoGet' && method !== 'GetFlightInfo')
-    return exchange.error(405, `of Arrow Flight, this server has only DoGet and GetFlightInfo, and not ${method}`)
+    return exchange.error(
+      405,
+      `this server supports only the Arrow Flight methods DoGet and GetFlightInfo, and not ${method}`,
+    )
   const body = await readQueryBody(context, exchange, QUERY_BYTES_MAX)
   if (body === null) return
   const message = decodeGrpcMessage(body)
@@ -47,7 +50,7 @@ function describeFlight(exchange: Exchange, descriptor: Buffer): void {
   const command = bytesIn(descriptor, 2)
   const type = bytesIn(command, 1).toString()
   if (type !== STATEMENT_COMMAND) {
-    exchange.error(405, `of Flight SQL, this server has only plain statements, and not ${type.split('.').at(-1)}`)
+    exchange.error(405, `this server supports only plain statements in Flight SQL, and not ${type.split('.').at(-1)}`)
     return
   }
   const database = DATABASE_HEADERS.map((name) => exchange.req.headers[name]).find(Boolean)

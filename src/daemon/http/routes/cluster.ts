@@ -46,7 +46,8 @@ async function repair(cluster: ClusterControl, exchange: Exchange): Promise<void
       return exchange.error(400, 'node and from must be node IDs')
     }
   }
-  if (from !== null && (node === null || node === from)) return exchange.error(400, 'from needs another node as node')
+  if (from !== null && (node === null || node === from))
+    return exchange.error(400, 'with the parameter from, the parameter node must name a different node')
   await answer(exchange, async () => ({
     schema: 'hyperbyte.cluster.repair/1',
     nodes: await cluster.repair(node, from),

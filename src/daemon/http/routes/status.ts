@@ -16,7 +16,7 @@ export async function serveSample({ status }: ServerContext, exchange: Exchange)
 /** `?after=SEQUENCE`: only later events. */
 export function serveEvents({ activity }: ServerContext, exchange: Exchange) {
   const after = Number(exchange.param('after') || '0')
-  if (!Number.isInteger(after) || after < 0) return exchange.error(400, 'after is the sequence of an event')
+  if (!Number.isInteger(after) || after < 0) return exchange.error(400, 'after must be the sequence number of an event')
   answer(exchange, { events: activity.events.list(EVENT_COUNT_MAX, after) })
 }
 
@@ -58,7 +58,8 @@ export async function serveCancelOnNode({ settings }: ServerContext, exchange: E
   if (Number.isNaN(node + id))
     return exchange.error(400, 'give the ID of a node in node, and that of a query or job in query or job')
   const view = settings.cluster?.view
-  if (!view) return exchange.error(409, 'this server is no member of a cluster; use KILL QUERY or /api/v1/jobs/cancel')
+  if (!view)
+    return exchange.error(409, 'this server is not a member of a cluster; use KILL QUERY or /api/v1/jobs/cancel')
   await view.cancel({ node, kind, id })
   answer(exchange, { cancelled: true })
 }

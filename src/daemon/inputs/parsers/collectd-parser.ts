@@ -64,7 +64,7 @@ export class CollectdParser {
         names[type] = text.slice(start, end - 1)
       } else if (type === VALUES) {
         if (level < LEVELS[wanted])
-          return new Lines().refuseLogin(`security-level is "${wanted}", and the packet has less`)
+          return new Lines().refuseLogin(`security-level is "${wanted}", but the packet has a lower security level`)
         const values = readValues(packet, start, end)
         if (values === null) return damaged('values have a wrong length or kind', pos)
         this.#addValues(names, values, time, lines)

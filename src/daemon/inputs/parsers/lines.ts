@@ -61,7 +61,7 @@ export function quote(bytes: string): string {
 }
 
 export const UNSPELLABLE =
-  'line protocol cannot spell a name: it is empty, begins with #, or has a newline or a misplaced backslash'
+  'a name is not valid in line protocol: it is empty, begins with #, or has a newline or a misplaced backslash'
 
 const SPECIAL = /[,= \\\n]/
 /** After these, a parser of line protocol would see another end of the name or of the line. */

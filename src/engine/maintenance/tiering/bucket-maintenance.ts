@@ -133,7 +133,10 @@ export class BucketMaintenance {
     this.unknownCount = listed.size
     if (listed.size === 0) return
     const fields = { objects: listed.size, first: listed.keys().next().value }
-    options.log.warn(`${requests.location} has objects that this server does not know; it leaves them`, fields)
+    options.log.warn(
+      `${requests.location} has objects that this server does not know, so it does not delete them`,
+      fields,
+    )
   }
 
   /** Changes with the cold files and their tombstones. */
