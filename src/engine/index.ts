@@ -34,6 +34,7 @@ export { type ExaminedServer, examineServers } from './clickhouse/examine-server
 export { restoreTables } from './clickhouse/restore-tables.ts'
 export { type Damage, isFileDamage } from './damage/damage.ts'
 export { readDiskSpace } from './disk/read-disk-space.ts'
+export { compareBytewise } from './domain/collections/compare-bytewise.ts'
 export { firstNotBelow } from './domain/collections/first-not-below.ts'
 export { pushAll } from './domain/collections/push-all.ts'
 export { freeIfLarge } from './domain/collections/typed-arrays.ts'

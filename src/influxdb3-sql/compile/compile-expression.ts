@@ -1,17 +1,19 @@
 /** Turns an expression into DuckDB's SQL, and finds its type by Core's rules. Forms without an entry here are refused. */
 
+import { SECOND_NS } from '../../engine/index.ts'
 import { printAggregate } from '../../typed-sql/compile/print-aggregate.ts'
 import { findColumn } from '../../typed-sql/compile/scope.ts'
+import { indexFunctions } from '../../typed-sql/overloads.ts'
 import { placedError, withPlace } from '../../typed-sql/placed-error.ts'
 import type { Expression, ExpressionOf, FunctionCall, Query, TypeName } from '../../typed-sql/syntax/syntax-tree.ts'
 import { AGGREGATE_FUNCTIONS, WINDOW_FUNCTIONS } from '../functions/aggregate-functions.ts'
 import { applyOperator, condition } from '../functions/operators.ts'
 import { SCALAR_FUNCTIONS } from '../functions/scalar-functions.ts'
-import { applyFunction, indexSignatures } from '../functions/signatures.ts'
+import { applyFunction } from '../functions/signatures.ts'
 import { TIME_FUNCTIONS } from '../functions/time-functions.ts'
 import { castValue, toComparable, tryCast, unify } from '../types/cast-value.ts'
 import { parseZone } from '../types/parse-time.ts'
-import { ofTicks, SECOND_NS, ticksOf, times } from '../types/time-sql.ts'
+import { ofTicks, ticksOf, times } from '../types/time-sql.ts'
 import {
   type CoreShape,
   type CoreType,
@@ -31,9 +33,9 @@ type Compilers = {
 }
 
 export const FUNCTIONS = {
-  scalar: indexSignatures(SCALAR_FUNCTIONS, TIME_FUNCTIONS),
-  aggregate: indexSignatures(AGGREGATE_FUNCTIONS),
-  window: indexSignatures(WINDOW_FUNCTIONS),
+  scalar: indexFunctions(SCALAR_FUNCTIONS, TIME_FUNCTIONS),
+  aggregate: indexFunctions(AGGREGATE_FUNCTIONS),
+  window: indexFunctions(WINDOW_FUNCTIONS),
 }
 
 /** By the names that the parser gives. */

@@ -1,6 +1,13 @@
 /** The tables of FROM: the measurements, which are in the schema `iox`, and the two tables of `information_schema` that list them. */
 
-import { foldCase, type ListedTable, quoteIdentifier, type SqlNames, type SqlTable } from '../../engine/index.ts'
+import {
+  compareBytewise,
+  foldCase,
+  type ListedTable,
+  quoteIdentifier,
+  type SqlNames,
+  type SqlTable,
+} from '../../engine/index.ts'
 import { placedError } from '../../typed-sql/placed-error.ts'
 import type { FromItem } from '../../typed-sql/syntax/syntax-tree.ts'
 import { type CoreType, TYPES, unsupported } from '../types/value.ts'
@@ -58,7 +65,7 @@ function columnsOf(columns: SqlTable['columns']) {
       const name = written.replace(/%([01][\da-f]|25|7f)/g, (_, code) => String.fromCharCode(Number.parseInt(code, 16)))
       return { name, stored: kind === 'time' ? '_time_ns' : stored, type: TYPE_OF_COLUMN[type], kind }
     })
-    .sort((a, b) => Buffer.compare(Buffer.from(a.name), Buffer.from(b.name)))
+    .sort((a, b) => compareBytewise(a.name, b.name))
 }
 
 function tableOfCatalog(name: string, { list, bind }: TableSources): CoreTable {

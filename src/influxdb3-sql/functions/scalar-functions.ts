@@ -33,18 +33,10 @@ const withSeparator = (name: string, result: string) =>
   failIf("$2 = ''", '0A000', `${name} with an empty string is not supported`, result)
 
 export const SCALAR_FUNCTIONS: CoreFunctions = {
-  'abs(decimal) same': 'abs($1)',
-  'abs(float32) same': 'abs($1)',
-  'abs(float) same': 'abs($1)',
-  'abs(int32) same': 'abs($1)',
-  'abs(integer) same': 'abs($1)',
+  'abs(T) same for decimal float32 float int32 integer': 'abs($1)',
   'abs(unsigned) same': '$1',
-  'round(decimal) same': round,
-  'round(decimal, whole) same': round,
-  'round(float32) same': round,
-  'round(float32, whole) same': round,
-  'round(number) same': round,
-  'round(number, whole) same': round,
+  'round(T) same for decimal float32 number': round,
+  'round(T, whole) same for decimal float32 number': round,
   'ceil floor log(decimal) same': refused('this function of a decimal'),
   'power pow(decimal, any) same': refused('the power of a decimal'),
   'log(any, decimal) same': refused('the logarithm of a decimal'),

@@ -1,12 +1,10 @@
 /**
- * Functions are tables from a signature to its SQL:
- *
- *   'ceil(number) float': 'ceil($1)'
- *
- * The first signature that fits counts. A parameter is a type, or `number`, `whole` or `any`, and `…` repeats the last one. A `number`
- * becomes a Float64, and a `whole` an Int64. The result `same` has the shape of the first operand.
+ * Applies a function from the tables, whose form `typed-sql/overloads.ts` describes. The first signature that fits counts.
+ * A parameter is a type, or `number`, `whole` or `any`. A `number` becomes a Float64, and a `whole` an Int64. The result `same` has the
+ * shape of the first operand.
  */
 
+import { fitsOverload, parameterAt, type TypedOverload } from '../../typed-sql/overloads.ts'
 import { fill } from '../../typed-sql/sql-template.ts'
 import { castValue } from '../types/cast-value.ts'
 import {
@@ -30,37 +28,13 @@ export interface CoreInvocation {
 type Translation = string | ((operands: CoreValue[], call: CoreInvocation) => CoreValue | string)
 export type CoreFunctions = Readonly<Record<string, Translation>>
 
-export interface CoreSignature {
-  readonly parameters: readonly string[]
-  readonly isVariadic: boolean
-  readonly result: string
-  readonly body: Translation
-}
-
-export function indexSignatures(...tables: readonly CoreFunctions[]): ReadonlyMap<string, readonly CoreSignature[]> {
-  const index = new Map<string, CoreSignature[]>()
-  for (const [signature, body] of tables.flatMap((table) => Object.entries(table))) {
-    const [, names, list, dots, result] = /^(.+)\((.*?)(…)?\) (\w+)$/.exec(signature)!
-    const parameters = list === '' ? [] : list.split(', ')
-    for (const name of names.split(' '))
-      index.getOrInsert(name, []).push({ parameters, isVariadic: !!dots, result, body })
-  }
-  return index
-}
-
 export function applyFunction(
   name: string,
-  signatures: readonly CoreSignature[],
+  signatures: readonly TypedOverload<Translation>[],
   given: readonly CoreValue[],
   call: CoreInvocation,
 ): CoreValue {
-  const parameterAt = ({ parameters }: CoreSignature, index: number) =>
-    parameters[Math.min(index, parameters.length - 1)]
-  const found = signatures.find(
-    (each) =>
-      (each.isVariadic ? given.length >= each.parameters.length : given.length === each.parameters.length) &&
-      given.every((value, index) => accepts(parameterAt(each, index), value)),
-  )
+  const found = signatures.find((each) => fitsOverload(each, given, accepts))
   if (found === undefined) throw unsupported(`the function ${name}(${given.map(titleOf).join(', ')})`)
   const operands = given.map((value, index) => convert(parameterAt(found, index), value))
   const { body, result } = found

@@ -1,6 +1,6 @@
 /** The functions of times. Those of the calendar follow the zone of their operand, except for `date_bin`. */
 
-import { DAY_NS, quoteString } from '../../engine/index.ts'
+import { DAY_NS, HOUR_NS, MINUTE_NS, quoteString, SECOND_NS, WEEK_NS } from '../../engine/index.ts'
 import { placedError } from '../../typed-sql/placed-error.ts'
 import { castValue } from '../types/cast-value.ts'
 import { parseTime, parseZone } from '../types/parse-time.ts'
@@ -8,14 +8,11 @@ import {
   divided,
   floorTo,
   fromLocal,
-  HOUR_NS,
-  MINUTE_NS,
   modulo,
   monthsOf,
   offsetAt,
   ofTicks,
   plusMonths,
-  SECOND_NS,
   type Ticks,
   ticksOf,
   times,
@@ -34,7 +31,7 @@ const UNIT_NS: ReadonlyMap<string, bigint> = new Map(
     minute: MINUTE_NS,
     hour: HOUR_NS,
     day: DAY_NS,
-    week: 7n * DAY_NS,
+    week: WEEK_NS,
   }),
 )
 const UNIT_MONTHS: ReadonlyMap<string, bigint> = new Map(Object.entries({ month: 1n, quarter: 3n, year: 12n }))

@@ -1,8 +1,8 @@
 /** Reads the strings of times, intervals and zones. The forms are those of Arrow, or fewer. */
 
-import { DAY_NS } from '../../engine/index.ts'
+import { DAY_NS, HOUR_NS, MINUTE_NS, SECOND_NS } from '../../engine/index.ts'
 import { placedError } from '../../typed-sql/placed-error.ts'
-import { fromUniqueLocal, HOUR_NS, MINUTE_NS, SECOND_NS } from './time-sql.ts'
+import { fromUniqueLocal } from './time-sql.ts'
 import type { CoreInterval } from './value.ts'
 
 const TIME = /^(\d{4}-\d\d-\d\d)(?:[Tt ](\d\d:\d\d:[0-5]\d)(?:(\.\d{1,9})\d*)?(?:([Zz])| *([-+A-Za-z].*))?)?$/

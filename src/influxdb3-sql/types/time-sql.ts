@@ -3,17 +3,13 @@
  * engine as a number, by which it skips files. A local time is the wall clock of a zone, read as if it were UTC.
  */
 
-import { DAY_NS, quoteString } from '../../engine/index.ts'
+import { DAY_NS, HOUR_NS, MINUTE_NS, quoteString } from '../../engine/index.ts'
 import { placedError } from '../../typed-sql/placed-error.ts'
 import { failIf } from '../../typed-sql/sql-template.ts'
 import { type CoreInterval, type CoreShape, type CoreValue, computed, constantOf } from './value.ts'
 
 /** A constant, or SQL for a BIGINT. */
 export type Ticks = bigint | string
-
-export const SECOND_NS = 1_000_000_000n
-export const MINUTE_NS = 60n * SECOND_NS
-export const HOUR_NS = 3600n * SECOND_NS
 
 export function ticksOf({ constant, sql }: CoreValue): Ticks {
   return typeof constant === 'bigint' ? constant : sql

@@ -7,6 +7,7 @@ import { bindParamsOf, type Json } from '../../../client/codec/parse-bind-params
 import {
   type Column,
   castColumn,
+  compareBytewise,
   concatColumns,
   HyperbyteError,
   isValid,
@@ -15,6 +16,7 @@ import {
   type SelectPlan,
   type SeriesFrame,
   type Statement,
+  validityWordCount,
 } from '../../../engine/index.ts'
 import type { Identity } from '../../auth/identity.ts'
 import { authorizerOf } from '../../auth/query-authorizer.ts'
@@ -95,8 +97,8 @@ function selectedFields(plan: SelectPlan, first: SeriesFrame | undefined): Frame
     columnOf: ({ columns }) => columns[0].column,
   }
   // A frame has its tags in this order.
-  const keys = plan.dimensions.toSorted((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
-  const tags = keys
+  const tags = plan.dimensions
+    .toSorted(compareBytewise)
     .map(tagField)
     .filter(({ name }) => !selected.some((each) => each.name === name && each.role === 'tag'))
   return [MEASUREMENT, time, ...tags, ...selected]
@@ -128,7 +130,7 @@ function tagField(name: string, at: number): FrameField {
 
 /** An empty tag is a missing one. */
 function repeated(text: string, rowCount: number): Column {
-  const validity = text === '' ? new Uint32Array(Math.ceil(rowCount / 32)) : null
+  const validity = text === '' ? new Uint32Array(validityWordCount(rowCount)) : null
   return { type: 'string', values: Array(rowCount).fill(text), validity }
 }
 

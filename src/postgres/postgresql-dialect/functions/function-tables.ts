@@ -1,10 +1,10 @@
 /** All functions and operators of PostgreSQL that this dialect translates, and the names that it refuses. */
 
+import { indexFunctions } from '../../../typed-sql/overloads.ts'
 import { AGGREGATES, ORDERED_SET_AGGREGATES, WINDOW_FUNCTIONS } from './aggregate-functions.ts'
 import { ARRAY_FUNCTIONS, ARRAY_OPERATORS, CONDITIONAL_FUNCTIONS } from './array-functions.ts'
 import { FORMATTING_FUNCTIONS } from './formatting-functions.ts'
 import { MATH_FUNCTIONS, MATH_OPERATORS } from './math-functions.ts'
-import { indexFunctions } from './overloads.ts'
 import { PATTERN_FUNCTIONS, PATTERN_OPERATORS } from './pattern-functions.ts'
 import { STRING_FUNCTIONS } from './string-functions.ts'
 import { TIME_FUNCTIONS, TIME_OPERATORS } from './time-functions.ts'

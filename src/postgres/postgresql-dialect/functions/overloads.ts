@@ -1,13 +1,10 @@
 /**
- * Functions and operators are tables from a signature to its SQL:
- *
- *   'ceil ceiling(T) T for float4 float8': 'ceil($1)'
- *
- * A signature has names, parameters and a result. `T` stands for each type after `for`. A parameter `any` takes every type, `array` every
- * array, and `…` repeats the parameter before it. The result `same` has the shape of the first operand, and `setof` makes rows of a list.
+ * Chooses and applies an overload from the tables of functions and operators, whose form `typed-sql/overloads.ts` describes.
+ * A parameter `any` takes every type, and `array` every array. The result `same` has the shape of the first operand.
  * In a template, a numeric is a DOUBLE, and `sum{$1}` is an aggregate with the call's DISTINCT, ORDER BY, FILTER and OVER.
  */
 
+import { fitsOverload, parameterAt, type TypedOverload } from '../../../typed-sql/overloads.ts'
 import { placedError, refusal } from '../../../typed-sql/placed-error.ts'
 import { fill } from '../../../typed-sql/sql-template.ts'
 import { castValue, isImplicit } from '../types/cast-value.ts'
@@ -38,38 +35,11 @@ export interface Invocation extends Context {
 export type Body = string | ((operands: SqlValue[], call: Invocation) => SqlValue | string)
 export type Functions = Readonly<Record<string, Body>>
 
-export interface Overload {
-  readonly parameters: readonly string[]
-  readonly isVariadic: boolean
-  readonly result: string
-  readonly isSet: boolean
-  readonly body: Body
-}
-
+export type Overload = TypedOverload<Body>
 export type Overloads = ReadonlyMap<string, readonly Overload[]>
 
-const SIGNATURE = /^(.+?)\((.*?)(…)?\) (setof )?(\S+)(?: for (.*))?$/
 /** PostgreSQL prefers these types among those of their kind. */
 const PREFERRED: readonly string[] = ['float8', 'text', 'timestamptz', 'interval', 'bool']
-
-export function indexFunctions(...tables: readonly Functions[]): Overloads {
-  const index = new Map<string, Overload[]>()
-  for (const [signature, body] of tables.flatMap((table) => Object.entries(table))) {
-    const [, names, list, dots, setof, result, types = 'T'] = SIGNATURE.exec(signature)!
-    for (const type of types.split(' ')) {
-      const parameters = list === '' ? [] : list.replace(/\bT\b/g, type).split(', ')
-      const overload = {
-        parameters,
-        isVariadic: dots !== undefined,
-        result: result.replace(/\bT\b/, type),
-        isSet: setof !== undefined,
-        body,
-      }
-      for (const name of names.split(' ')) index.set(name, [...(index.get(name) ?? []), overload])
-    }
-  }
-  return index
-}
 
 /** Follows "Type Conversion" of PostgreSQL's manual. Null when none fits. `written` is for the error about several that fit. */
 export function chooseOverload(
@@ -78,11 +48,7 @@ export function chooseOverload(
   written: string,
 ): Overload | null {
   const types = operands.map(({ type }) => type)
-  let left = all.filter(
-    (each) =>
-      (each.isVariadic ? types.length >= each.parameters.length : types.length === each.parameters.length) &&
-      types.every((type, i) => accepts(parameterAt(each, i), type)),
-  )
+  let left = all.filter((each) => fitsOverload(each, types, accepts))
   const keepBest = (counts: (parameter: string, type: Type) => boolean): void => {
     const scores = left.map((each) => types.filter((type, i) => counts(parameterAt(each, i), type)).length)
     left = left.filter((_, i) => scores[i] === Math.max(...scores))
@@ -168,10 +134,6 @@ function fillTemplate(template: string, operands: readonly SqlValue[], result: s
       : call.aggregate(name, ...(list === '' ? [] : list.split('; ').map(substitute))),
   )
   return `(${replaced})`
-}
-
-function parameterAt({ parameters }: Overload, index: number): string {
-  return parameters[Math.min(index, parameters.length - 1)]
 }
 
 /** A value of a type that only DuckDB has must be cast first. */
