@@ -156,6 +156,34 @@ test('a killed run goes on where it was', async () => {
   await expectCopied('wide', WIDE)
 })
 
+/** Presses Ctrl-C while a run waits for its first rows. Returns the command that it prints for resuming. */
+async function resumeCommandOf(...flags: string[]) {
+  const asked = Promise.withResolvers<void>()
+  const source = await proxy((sql, answer) => {
+    if (!sql.startsWith('SELECT *')) return answer()
+    asked.resolve()
+    return new Promise(() => {})
+  })
+  const { url, cwd } = await openTarget(source)
+  const start = ['backfill', 'run', '--source', source, '--to', url]
+  const child = spawnBin([...start, ...flags], { cwd, environment })
+  onTestFinished(() => void child.kill('SIGKILL'))
+  const ended = outcomeOf(child)
+  await Promise.race([asked.promise, ended])
+  child.kill('SIGINT')
+  const { exit, stderr } = await ended
+  expect(exit, stderr).toBe(130)
+  return /hyperbyte backfill run .*/.exec(stderr)?.[0].replace(start.join(' '), '…')
+}
+
+test('the command that resumes a stopped run omits --all-files-loaded', async () => {
+  expect(await resumeCommandOf(LOADED, '-d', 'wide')).toBe('hyperbyte … -d wide')
+})
+
+test('the command that resumes a stopped run omits --same-target, and keeps the word after it', async () => {
+  expect(await resumeCommandOf(LOADED, '--same-target', '--database=wide')).toBe('hyperbyte … --database=wide')
+})
+
 test.each([
   ['before its first byte', () => 0],
   ['between two rows', (body: string) => body.indexOf('},{', body.length * 0.7) + 1],
