@@ -105,6 +105,17 @@ export class ProtobufReader {
   }
 }
 
+/** Each occurrence of a field with bytes, a string or a message. `fault` is the text of the error. */
+export function partsOf(message: Buffer, field: number, fault?: string): Buffer[] {
+  const reader = new ProtobufReader(message, fault)
+  const parts: Buffer[] = []
+  for (let key = reader.key(); key !== 0; key = reader.key()) {
+    if (key === bytesKey(field)) parts.push(message.subarray(reader.span(), reader.pos))
+    else reader.skip(key)
+  }
+  return parts
+}
+
 /** `value`: a safe integer. Needs room for 10 bytes; returns the position after it. */
 export function putVarint(out: Buffer, start: number, value: number): number {
   let at = start

@@ -4,7 +4,7 @@
  */
 
 import { isObject, parseJson } from '../../../client/codec/parse-bind-params.ts'
-import { bytesKey, delimited, ProtobufReader } from '../../../client/codec/protobuf.ts'
+import { delimited, partsOf } from '../../../client/codec/protobuf.ts'
 import { HyperbyteError } from '../../../engine/index.ts'
 import type { Identity } from '../../auth/identity.ts'
 import type { Exchange } from '../exchange.ts'
@@ -64,11 +64,5 @@ function describeFlight(exchange: Exchange, descriptor: Buffer): void {
 
 /** A field with bytes, a string or a message. It is empty if the message lacks it. */
 function bytesIn(message: Buffer, field: number): Buffer {
-  const reader = new ProtobufReader(message, 'the message is no valid protobuf')
-  let found = message.subarray(0, 0)
-  for (let key = reader.key(); key !== 0; key = reader.key()) {
-    if (key === bytesKey(field)) found = message.subarray(reader.span(), reader.pos)
-    else reader.skip(key)
-  }
-  return found
+  return partsOf(message, field, 'the message is no valid protobuf').at(-1) ?? Buffer.alloc(0)
 }

@@ -4,7 +4,7 @@
  * several ways, and for a field whose blocks have two types.
  */
 
-import { bytesKey, integerKey, ProtobufReader } from '../../../client/codec/protobuf.ts'
+import { integerKey, ProtobufReader, partsOf } from '../../../client/codec/protobuf.ts'
 import type { FieldType } from '../../../engine/index.ts'
 import type { OpenShardFile } from '../shard.ts'
 import { unlessMalformed } from './tsm-byte-reader.ts'
@@ -40,14 +40,4 @@ function typeOf(field: Buffer): FieldType | undefined {
     reader.skip(key)
   }
   return undefined
-}
-
-function partsOf(message: Buffer, field: number): Buffer[] {
-  const reader = new ProtobufReader(message)
-  const parts: Buffer[] = []
-  for (let key = reader.key(); key !== 0; key = reader.key()) {
-    if (key === bytesKey(field)) parts.push(message.subarray(reader.span(), reader.pos))
-    else reader.skip(key)
-  }
-  return parts
 }
