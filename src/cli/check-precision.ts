@@ -17,7 +17,7 @@ export function refuseCoarseTimes(name: string, start: string): void {
   if (unit === null) return
   const answers = [shell`--precision ${unit}`, '--precision ns']
   throw new Question(
-    `the times in ${name === '-' ? 'stdin' : name} look like ${UNIT_NAMES[unit]}, not nanoseconds; use "${answers[0]}", or ns if the points are of 1970`,
+    `the times in ${name === '-' ? 'stdin' : name} look like ${UNIT_NAMES[unit]}, not nanoseconds; use "${answers[0]}", or ns if the points really are from 1970`,
     { answers, sample: start.split(/\r?\n/, 3).flatMap((line) => (line === '' ? [] : [[line]])) },
   )
 }

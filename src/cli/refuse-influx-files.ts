@@ -20,7 +20,7 @@ export function refuseInfluxFiles(path: string, exit: ExitName = 'usage'): void 
   const parts = hasAllParts(found.path)
     ? ''
     : '; add --source-meta and --source-wal, with meta.dir and data.wal-dir of influxdb.conf'
-  throw new OperationError(`${path} holds ${CONTENTS[found.kind]}, which this command cannot use`, {
+  throw new OperationError(`${path} contains ${CONTENTS[found.kind]}, which this command cannot use`, {
     exit,
     hint: hint + parts,
   })

@@ -28,7 +28,7 @@ EXIT CODES
     from: Flags.string({
       default: 'oldest',
       helpValue: 'oldest|now|POSITION',
-      summary: 'Where to begin, unless the file of --state exists.',
+      summary: 'Position to begin at. It is ignored if the --state file exists.',
     }),
     state: Flags.string({
       helpValue: 'FILE',

@@ -10,7 +10,7 @@ import { type Finding, fail, ok, warn } from '../operations/doctor/finding.ts'
 export default class Doctor extends BaseCommand {
   static override summary = 'Check whether this machine is suitable for running the server'
   static override description =
-    `Checks Node, kernel, limits, memory, clock, disk, the layout of the files, native modules, the port, a copy of InfluxDB, and ClickHouse or the bucket of tiering, with the configuration that \`serve\` would use. Changes nothing. To measure the disk it writes and syncs one small file. In the bucket it writes and deletes one small object.
+    `Checks Node, kernel, limits, memory, clock, disk, the layout of the files, native modules, the port, a copy of InfluxDB, and ClickHouse or the S3 bucket for tiering, with the configuration that \`serve\` would use. Changes nothing. To measure the disk it writes and syncs one small file. In the bucket it writes and deletes one small object.
 
 EXIT CODES
   0 suitable, perhaps with warnings   8 something has to be changed first`

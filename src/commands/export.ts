@@ -17,6 +17,7 @@ import { formatCounted, formatSeconds } from '../cli/progress/format-quantity.ts
 import { ProgressReporter, progressFlags } from '../cli/progress/progress-reporter.ts'
 import { resumeCommand } from '../cli/resume-command.ts'
 import { runInterruptible } from '../cli/run-interruptible.ts'
+import { counted } from '../client/text/format-number.ts'
 import { requireProcessor } from '../engine/client.ts'
 import { EXPORT_FORMATS } from '../operations/transfer/export-format.ts'
 
@@ -27,11 +28,11 @@ export default class Export extends BaseCommand {
   static override description =
     `Writes one file per measurement into --out, or one per measurement and day with --partition day; "-" is stdout. Line protocol files start with the directives of \`influx -import\`, which other programs read as comments. \`import\` reads the files back as the same points, without any flag; xlsx keeps times only to the millisecond. For CSV and JSON Lines, a sidecar file (.cpu.columns.json) records tags and types.
 
-For a spreadsheet, use --format xlsx: times are dates in UTC, and no string is evaluated as a formula. A file holds 1,048,575 rows.
+For a spreadsheet, use --format xlsx: times are dates in UTC, and no string is evaluated as a formula. A file can have at most 1,048,575 rows.
 
 EXIT CODES
-  0 done   2 wrong flag   3 done, but rows or types are lost, or only in a rollup   4 server unreachable   5 not allowed
-  6 no such database or measurement   7 the format cannot hold the data, or --out has outdated files   9 the data directory is in use   11 disk full   130 stopped by Ctrl-C`
+  0 done   2 wrong flag   3 done, but the files lack some rows or types, or some data exists only in a rollup   4 server unreachable   5 not allowed
+  6 no such database or measurement   7 the format cannot represent the data, or --out has outdated files   9 the data directory is in use   11 disk full   130 stopped by Ctrl-C`
   static override seeAlso = ['import', 'backup', 'help config']
   static override examples = [
     '<%= config.bin %> <%= command.id %> -d telegraf --start -7d --out ./telegraf --compress gzip --partition day',
@@ -68,7 +69,9 @@ EXIT CODES
     }),
     out: Flags.string({ char: 'o', default: '-', helpValue: 'DIR|-', summary: 'Directory, or stdout.' }),
     ...csvFlags,
-    resume: Flags.boolean({ summary: 'Keep the files that a stopped export with the same flags has finished.' }),
+    resume: Flags.boolean({
+      summary: 'Resume an interrupted export that had the same flags, and keep its finished files.',
+    }),
     ...progressFlags,
   }
 
@@ -134,7 +137,7 @@ EXIT CODES
       process.exitCode = exitCode('partial')
     }
     if (totals.lostCount > 0) {
-      this.problem(`${totals.lostCount} rows have a name that line protocol cannot represent`)
+      this.problem(`${counted(totals.lostCount, 'row has', 'rows have')} a name that line protocol cannot represent`)
       process.exitCode = exitCode('partial')
     }
     if (totals.convertedCount > 0) process.exitCode = exitCode('partial')

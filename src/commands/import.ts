@@ -58,8 +58,8 @@ export default class Import extends BaseCommand {
   static override description =
     `The format comes from the name (.lp, .line, .csv, .tsv, .txt, .json, .jsonl, .parquet, .xlsx; text files may end in .gz), the content or --format.
 The columns of a table become fields unless --tags, --map or --timestamp-column say otherwise; --dry-run shows the result. The import asks before it writes if a table
-is ambiguous, as the date 01/02/2024 is, if it would change a stored value, or if it may be of another device than the stored points.
-On a terminal, you answer, and get the command with those answers. A script gets all questions in one error. With --resume, the same command
+is ambiguous, as the date 01/02/2024 is, if it would change a stored value, or if it may come from a different device than the stored points.
+On a terminal, it asks you, and then prints the command with your answers as flags. A script gets all questions in one error. With --resume, the same command
 resumes after an interruption. Importing a file twice changes nothing for points with timestamps.
 
 EXIT CODES
@@ -91,7 +91,7 @@ EXIT CODES
       char: 'm',
       helpGroup: TABLE,
       helpValue: 'NAME',
-      summary: 'Measurement of the rows [default, and if empty: the name of each file].',
+      summary: 'Measurement to write the rows to [default, or with an empty value: the name of each file].',
     }),
     tags: Flags.string({ helpGroup: TABLE, helpValue: 'A,B', summary: 'Columns that are tags.' }),
     map: Flags.string({
@@ -127,12 +127,12 @@ EXIT CODES
       allowNo: true,
       helpGroup: TABLE,
       summary:
-        'Each local time is the end of a period, on the clock of its start, as grid operators write it [default: ask if a change of clocks shows it].',
+        'Each local time marks the end of a period and has the UTC offset of its start, as grid operators write it [default: ask if the rows at a daylight saving change suggest it].',
     }),
     'repeated-hour': Flags.option({ options: REPEATED_HOURS })({
       helpGroup: TABLE,
       summary:
-        'For local times that occur twice when clocks go back: skip the rows, take the first or the second hour, or trust their order [default: stop unless the rows prove the hour].',
+        'For local times that occur twice when clocks go back: skip the rows, take the first or the second hour, or trust their order [default: stop unless the rows show which hour they mean].',
     }),
     date: Flags.string({
       helpGroup: TABLE,
@@ -192,7 +192,7 @@ EXIT CODES
     interleave: Flags.boolean({
       helpGroup: TABLE,
       summary:
-        'Import a file although its series has other points between its rows [default: ask, because they may be of another device].',
+        'Import a file although its series has other points between its rows [default: ask, because they may come from another device].',
     }),
     'skip-existing': Flags.string({
       helpGroup: TABLE,

@@ -10,9 +10,9 @@ import { VERSION_PATH, type VersionDocument } from '../client/documents/version-
 const SCHEMA = 'hyperbyte.influxdb-version/1'
 
 export default class InfluxdbVersion extends BaseCommand {
-  static override summary = 'Show or change the version of InfluxDB that a server stands in for'
+  static override summary = 'Show or change the version of InfluxDB that a server acts as'
   static override description =
-    `Version 2 has the buckets, mappings and statuses of InfluxDB 2.9, and needs logins. Before it changes a server, the command lists what clients will notice, and asks. Only a restore brings version 1 back.
+    `Version 2 has the buckets, mappings and statuses of InfluxDB 2.9, and needs logins. Before it changes a server, the command lists what clients will notice, and asks. You can go back to version 1 only by restoring a backup.
 
 EXIT CODES
   0 done   2 not confirmed   4 server unreachable   5 not an admin   7 the server has no admin`
@@ -42,9 +42,9 @@ EXIT CODES
       if (args.version === undefined) return this.#show(before)
       for (const change of before.changes) this.log(`- ${change}`)
       if (before.obstacle !== null)
-        throw new OperationError(before.obstacle, { exit: 'conflict', hint: 'mend that, and repeat the command' })
+        throw new OperationError(before.obstacle, { exit: 'conflict', hint: 'fix that, and run the command again' })
       if (flags['dry-run']) return this.#show(before)
-      if (before.version === 1) await confirmDestruction('stand in for InfluxDB 2.x from now on', flags.yes)
+      if (before.version === 1) await confirmDestruction('make the server act as InfluxDB 2.x from now on', flags.yes)
       const body = JSON.stringify({ version: 2, organization: flags.org ?? '' })
       const after = (await target.postJson(VERSION_PATH, { body })) as VersionDocument
       return this.#show({ ...after, changes: before.changes })
@@ -54,7 +54,7 @@ EXIT CODES
   #show(document: VersionDocument) {
     const { version, organization } = document
     this.log(
-      `the server stands in for InfluxDB ${version}.x${organization === null ? '' : `, with the organization ${organization}`}`,
+      `the server acts as InfluxDB ${version}.x${organization === null ? '' : `, with the organization ${organization}`}`,
     )
     return { schema: SCHEMA, ...document }
   }

@@ -11,14 +11,14 @@ import { progressFlags } from '../cli/progress/progress-reporter.ts'
 export default class Move extends BaseCommand {
   static override summary = 'Move a running server, with all its data, to ClickHouse'
   static override description =
-    `Copies the points to an empty server with storage = clickhouse, and compares them, while clients go on writing. With --cut-over it then
-pauses the writers, proves the rest, and hands over all users, tokens, buckets and tasks. From then on the source refuses all changes.
+    `Copies the points to an empty server with storage = clickhouse, and compares them, while clients keep writing. With --cut-over it then
+pauses writes, copies and verifies the remaining points, and transfers all users, tokens, buckets and tasks. From then on the source refuses all changes.
 
 Both servers need the same release and an admin's login. The source needs data.log-keep-age or data.log-keep-size. The progress is saved in
---state: after any stop, run the same command again.
+--state, so you can resume after any interruption by running the same command again.
 
 EXIT CODES
-  0 done   2 wrong flag, or not confirmed   4 source or target unreachable   5 not an admin   7 the servers cannot move, or not yet
+  0 done   2 wrong flag, or not confirmed   4 source or target unreachable   5 not an admin   7 something prevents the move
   9 the state is in use   130 stopped by Ctrl-C`
   static override seeAlso = ['changes', 'backfill run', 'debug diff']
   static override examples = [
@@ -43,18 +43,20 @@ EXIT CODES
     'dry-run': Flags.boolean({ exclusive: ['abort'], summary: 'Check both servers, and print what will change.' }),
     'cut-over': Flags.boolean({
       exclusive: ['abort'],
-      summary: 'Finish the move: retire the source, and open the target.',
+      summary: 'Finish the move: the source then refuses all changes, and the target accepts them.',
     }),
     'max-pause': Flags.custom<number>({ parse: parseDurationFlag })({
       default: 10_000,
       defaultHelp: async () => '10s',
       helpValue: 'DURATION',
-      summary: 'With --cut-over: let the source go on if the last proof keeps its writers waiting this long.',
+      summary:
+        'With --cut-over: the longest time for which to pause writes. If the final comparison takes longer, the source accepts writes again.',
     }),
-    abort: Flags.boolean({ summary: 'Give up the move: the source takes changes again, and the target is emptied.' }),
+    abort: Flags.boolean({ summary: 'Cancel the move: the source accepts changes again, and the target is emptied.' }),
     force: Flags.boolean({
       dependsOn: ['abort'],
-      summary: 'With --abort: also after the cut-over, or without the target. Changes that it has taken stay there.',
+      summary:
+        'With --abort: cancel even after the cut-over, or if the target is unreachable. Changes made on the target are not copied back.',
     }),
     ...yesFlag,
     ...progressFlags,

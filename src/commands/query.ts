@@ -23,6 +23,7 @@ import { withRepairs } from '../cli/repair/with-repairs.ts'
 import { ClientError } from '../client/client-error.ts'
 import { isUnanswered } from '../client/connection-failure.ts'
 import type { QueryCall, QueryTarget, Target } from '../client/target.ts'
+import { counted } from '../client/text/format-number.ts'
 import type { FormulaHandling } from '../client/text/spreadsheet-formula.ts'
 import { shell } from '../engine/client.ts'
 
@@ -59,8 +60,8 @@ All formats but json and parquet stream their rows, so the result can have any s
 line protocol are nanoseconds. From InfluxQL, a Parquet file has \`time\`, a column for each tag of GROUP BY, and one for each selected column.
 
 EXIT CODES
-  0 done   1 a statement failed   2 no or wrong arguments   3 there are more rows than --max-rows, or rows that line protocol cannot hold
-  4 server unreachable   5 not allowed   6 no such database or table   7 a field has several types, or a sheet is too small   9 another process holds the data directory   11 disk full`
+  0 done   1 a statement failed   2 no or wrong arguments   3 there are more rows than --max-rows, or rows that line protocol cannot represent
+  4 server unreachable   5 not allowed   6 no such database or table   7 a field has several types, or a sheet is too small   9 the data directory is in use   11 disk full`
   static override seeAlso = ['shell', 'debug plan', 'help config']
   static override examples = [
     `<%= config.bin %> <%= command.id %> 'SHOW DATABASES'`,
@@ -123,7 +124,7 @@ EXIT CODES
     }),
     rollups: Flags.option({ options: ['on', 'off'] as const })({
       default: 'on' as const,
-      summary: 'With off, read only stored points, and no rollup in place of expired ones.',
+      summary: 'With off, read only raw points, and do not use a rollup in place of expired ones.',
     }),
     ...chartFlags('braille'),
     unit: Flags.string({ helpValue: 'TEXT', summary: 'Unit of the values in a chart, such as W or °C.' }),
@@ -141,7 +142,9 @@ EXIT CODES
     checkOutput(flags, this.jsonEnabled())
     const named = FORMAT_OF_ENDING.get(extname(flags.out).toLowerCase())
     if (named !== undefined && metadata.flags['format']?.setFromDefault === true) {
-      this.problem(`warning: ${flags.out} gets a text table, whatever its name; add ${shell`--format ${named}`}`)
+      this.problem(
+        `warning: ${flags.out} gets a text table, because the file name does not set the format; add ${shell`--format ${named}`}`,
+      )
     }
     const format = this.jsonEnabled() ? 'document' : flags.format
     const call = {
@@ -179,7 +182,7 @@ EXIT CODES
     })
     if (limit.isPassed) {
       this.problem(
-        `stopped after ${limit.rowCountMax} rows, but there are more: give a larger --max-rows or a shorter time range`,
+        `stopped after ${counted(limit.rowCountMax, 'row')}, but there are more: give a larger --max-rows or a shorter time range`,
       )
       process.exitCode = exitCode('partial')
     }
@@ -226,7 +229,7 @@ EXIT CODES
     const { writeLines } = await import('../cli/query/write-lines.ts')
     const lostCount = await writeLines(target, call, output)
     if (lostCount === 0) return undefined
-    this.problem(`${lostCount} rows have a name or tag that line protocol cannot hold`)
+    this.problem(`${counted(lostCount, 'row has', 'rows have')} a name or tag that line protocol cannot represent`)
     process.exitCode = exitCode('partial')
   }
 }

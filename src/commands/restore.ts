@@ -19,7 +19,7 @@ export default class Restore extends BaseCommand {
 
 --host URL restores into a running server, --data-dir DIR into a stopped one that has other data. The command copies the backup to --temp-dir, writes its rows to the target, then creates continuous queries and subscriptions. With --if-exists replace it first backs up the old database to the repository, where that backup stays for seven days. Only --into restores users, so that a restore into an existing server never brings back a login that you have removed.
 
-To undo a mistake, run \`hyperbyte backup --log\`, take the --at before the statement from \`hyperbyte backup list --changes\`, and restore with --if-exists merge. If the archived WAL does not cover the time in --at, the command restores an earlier state and exits with code 3; with --if-exists replace, it changes nothing. Without an archive it only warns, but does not discard newer points.
+To undo a mistake, run \`hyperbyte backup --log\`, find the --at value for the mistaken statement with \`hyperbyte backup list --changes\`, and restore with --if-exists merge. If the archived WAL does not cover the time in --at, the command restores an earlier state and exits with code 3; with --if-exists replace, it changes nothing. Without an archive it only warns, but does not discard newer points.
 
 A timeline is one history of a server's data. A new one begins when you restore a server, copy its directory, or roll back to a disk snapshot. --host and --data-dir use the timeline of the target, and --into follows the restores that the repository has recorded. If several timelines match, the command lists the --set that selects each. \`hyperbyte backup end-timeline\` marks those that you no longer use.
 
@@ -27,13 +27,13 @@ A backup of ClickHouse is restored as a whole, with --into DIR --clickhouse URL:
 
 --tier URL uploads old files to a bucket during the restore, for a disk that is too small. --from-tier URL needs no backup: it rebuilds a lost directory from its bucket, without the files that were only on the local disk.
 
-To continue a stopped restore, repeat its command with --resume. Without that flag, a restore starts from the beginning.
+To resume an interrupted restore, repeat its command with --resume. Without that flag, a restore starts from the beginning.
 
 EXIT CODES
-  0 done   2 wrong flags, or the moment, timeline or zone is unclear   3 --at was not reached, or some data was left out: damaged files or archive, rows older than the policy keeps, views, or users
+  0 done   2 wrong flags, or the moment, timeline or zone is unclear   3 the time in --at could not be restored, or some data was left out: damaged files or archive, rows older than the policy keeps, views, or users
   4 server unreachable   5 not allowed
-  6 no such repository, set, database or measurement   7 the target is not empty, another restore is unfinished, replacing it would lose points, or a newer version wrote the backup   8 the backup is damaged
-  9 a server holds the directory, or another process prunes the repository   11 not enough space`
+  6 no such repository, backup, database or measurement   7 the target is not empty, another restore is unfinished, replacing it would lose points, or a newer version wrote the backup   8 the backup is damaged
+  9 the data directory is in use, or another process is pruning the repository   11 not enough space`
   static override seeAlso = ['backup', 'backup list', 'backup verify']
   static override examples = [
     '<%= config.bin %> <%= command.id %> --repo /backup/hb --into /var/lib/hyperbyte',
@@ -65,8 +65,15 @@ EXIT CODES
       helpValue: 'NAME',
       summary: 'Only this measurement, with its buckets in rollups; may be repeated. Needs --host or --data-dir.',
     }),
-    start: { ...selectionFlags.start, summary: 'Only rows from this time on. --into keeps whole files and the WAL.' },
-    end: { ...selectionFlags.end, summary: 'Only rows before this time. --into keeps whole files and the WAL.' },
+    start: {
+      ...selectionFlags.start,
+      summary:
+        'Only rows at or after this time. --into selects entire files and keeps the WAL, so it may restore more.',
+    },
+    end: {
+      ...selectionFlags.end,
+      summary: 'Only rows before this time. --into selects entire files and keeps the WAL, so it may restore more.',
+    },
     'to-database': Flags.string({
       helpGroup: 'SELECTION',
       helpValue: 'NAME',
@@ -142,7 +149,7 @@ EXIT CODES
       dependsOn: ['into'],
       helpGroup: 'BEHAVIOUR',
       summary:
-        'With --if-exists replace, do not first archive the last changes of the old directory. They then stay only in its copy.',
+        'With --if-exists replace, do not first archive the last changes of the old directory. They then exist only in DIR/replaced-TIME.',
     }),
     verify: Flags.boolean({
       default: true,
@@ -166,7 +173,7 @@ EXIT CODES
       default: false,
       helpGroup: 'BEHAVIOUR',
       summary:
-        'Continue the stopped restore that had the same flags. It keeps its backup, even if there is a newer one.',
+        'Resume the interrupted restore that had the same flags. It uses the same backup, even if there is a newer one.',
     }),
     ...paceFlags,
     'dry-run': Flags.boolean({

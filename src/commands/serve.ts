@@ -13,7 +13,7 @@ export default class Serve extends RootCommand {
   static override description = `Listens on 127.0.0.1:8086 and keeps its data in ./hyperbyte-data by default.
 
 The server creates the data directory if it does not exist, and refuses one with files of another program. It also reads a
-configuration file of InfluxDB 1.x (--config influxdb.conf), as far as its keys have a meaning here.
+configuration file of InfluxDB 1.x (--config influxdb.conf), and uses those of its keys that apply to HyperbyteDB.
 
 With --from-influxdb the first start copies InfluxDB's files and users, verifies the copy, and only then listens. It resumes after
 an interruption, and never changes those files. InfluxDB's environment variables for inputs always apply, and the others only with this flag.
@@ -24,9 +24,9 @@ or on a free port if that one is in use.
 SIGTERM or Ctrl-C stops it cleanly; a second one stops it immediately. SIGHUP reloads the options that support it.
 
 EXIT CODES
-  0 stopped cleanly   1 failed   2 wrong flag or configuration   3 points of InfluxDB would stay behind   6 no such directory of InfluxDB
+  0 stopped cleanly   1 failed   2 wrong flag or configuration   3 some points of InfluxDB would not be copied   6 no such directory of InfluxDB
   7 the data directory has other data or an unfinished copy or restore, or influxd still writes   8 the copy differs
-  9 another process holds the data directory   11 disk full   130 the copy was stopped by Ctrl-C`
+  9 the data directory is in use   11 disk full   130 the copy was stopped by Ctrl-C`
   static override seeAlso = ['config init', 'doctor', 'health']
   static override examples = [
     '<%= config.bin %> <%= command.id %> --demo',

@@ -35,7 +35,7 @@ export default class Shell extends BaseCommand {
 
 EXIT CODES
   0 done   1 a statement failed   2 a command of the shell is wrong   4 server unreachable   5 not allowed
-  6 no such database   9 a server holds the data directory   130 stopped by Ctrl-C`
+  6 no such database   9 the data directory is in use   130 stopped by Ctrl-C`
   static override seeAlso = ['query', 'help config']
   static override examples = [
     '<%= config.bin %> <%= command.id %> -d telegraf',

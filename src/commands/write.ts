@@ -32,7 +32,7 @@ export default class Write extends BaseCommand {
 
 EXIT CODES
   0 all written   1 more lines refused than --max-errors allows   2 times in seconds without --precision, or lines without times that overwrite each other
-  3 some lines were refused   4 server unreachable   5 not allowed   6 no such database or file   9 another process holds the data directory`
+  3 some lines were refused   4 server unreachable   5 not allowed   6 no such database or file   9 the data directory is in use`
   static override seeAlso = ['import', 'query', 'help config']
   static override examples = [
     `<%= config.bin %> <%= command.id %> -d demo 'cpu,host=a usage=42.5'`,
@@ -73,7 +73,7 @@ EXIT CODES
     state: Flags.string({
       dependsOn: ['changes'],
       helpValue: 'FILE',
-      summary: 'Keep the position in this file up to which the server has acknowledged the changes.',
+      summary: 'File in which to save the position of the last change that the server has acknowledged.',
     }),
     'dry-run': Flags.boolean({ summary: 'Read and count the lines, but send nothing.' }),
   }
@@ -184,7 +184,7 @@ function refuseLosses(lines: readonly string[], isPrecisionImplied: boolean): vo
   if (loss !== null) throw new OperationError(loss, { exit: 'usage', hint: OVERWRITE_HINT })
   const doubt = isPrecisionImplied ? checkPrecision(lines[0], '--precision') : null
   if (doubt !== null)
-    throw new OperationError(doubt, { exit: 'usage', hint: 'if the points are of 1970, add --precision ns' })
+    throw new OperationError(doubt, { exit: 'usage', hint: 'if the points really are from 1970, add --precision ns' })
 }
 
 function nothingToWrite(): OperationError {

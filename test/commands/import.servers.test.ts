@@ -247,7 +247,7 @@ test('an export that goes to one database gets its policies there, and the user 
   const { exit, stderr } = await run(['import', 'several.txt'])
   expect(exit, stderr).toBe(0)
   expect(stderr).toContain('the policy seasons of iot now keeps points forever')
-  expect(stderr).toContain('the file holds farm, mill and perhaps more databases; all of their points go to iot')
+  expect(stderr).toContain('the file contains farm, mill and perhaps more databases; all of their points go to iot')
   expect(await ask('SELECT mm FROM seasons.rain')).toContain('rain,,1700000000000000000,4')
 })
 

@@ -128,7 +128,7 @@ test('a restore into a server warns of rows that are older than their policy kee
   await backup()
   minute += 600n
   const restored = await quietly(Restore, '-H', host, '-d', 'brief', '--to-database', 'again', '--temp-dir', folder)
-  expect(restored).toMatchObject(warned('left out 1 rows that are older', 3))
+  expect(restored).toMatchObject(warned('left out 1 row older', 3))
 })
 
 test('an import prints its summary only when it has skipped something', async () => {

@@ -27,7 +27,7 @@ beforeEach(async () => {
 
 async function command(...args: string[]): Promise<string> {
   const { exit, stdout, stderr } = await runHere(args, { cwd: folder })
-  expect(exit, stdout + stderr).toBe(stdout.includes('older than their policy keeps') ? 3 : 0)
+  expect(exit, stdout + stderr).toBe(stdout.includes('older than the retention policy allows') ? 3 : 0)
   return stdout
 }
 

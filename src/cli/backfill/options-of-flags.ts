@@ -71,7 +71,9 @@ export function toPace(flags: ReadingFlagValues): ReadingPace {
   const text = flags['quiet-hours']
   const quietHours = text === undefined ? null : parseQuietHours(text)
   if (!(loadMax >= 0))
-    throw new OperationError(shell`--max-source-load ${flags['max-source-load']} is not a factor`, { exit: 'usage' })
+    throw new OperationError(shell`--max-source-load ${flags['max-source-load']} is not a factor such as 2`, {
+      exit: 'usage',
+    })
   if (text !== undefined && quietHours === null) {
     throw new OperationError(shell`--quiet-hours ${text} is not a time span`, {
       exit: 'usage',

@@ -12,8 +12,8 @@ type Result = ReplayDocument['results'][number]
 const VERDICT_WORDS = {
   empty: 'without values on both servers',
   equal: 'equal',
-  order: 'equal but for an order that InfluxDB leaves undefined',
-  rounding: 'equal but for the last digits of floats',
+  order: 'equal except for an order that InfluxDB leaves undefined',
+  rounding: 'equal except for the last digits of floats',
   unsettled: 'different only in recent or expiring points',
   source_refused: 'refused by the source',
   unchecked: 'not compared',
@@ -99,7 +99,8 @@ function printFinding(
     const { series, source, target } = difference
     facts.push(`series: ${series}`, `source: ${source ?? 'no row'}`, `target: ${target ?? 'no row'}`)
   }
-  if (verdict === 'unsettled') facts.push('if no points arrive any more, compare the recent ones too with --settle 0s')
+  if (verdict === 'unsettled')
+    facts.push('if no more points are arriving, compare the recent ones too with --settle 0s')
   if (verdict === 'different' && statement.startsWith('SHOW'))
     facts.push('--settle does not apply to SHOW; if this name is newer than the copy, run the backfill again')
   const title = VERDICT_WORDS[verdict].replace(/^./, (letter) => letter.toUpperCase())

@@ -32,6 +32,6 @@ export function printStatus({ database, measurements, rowCount, rejectedCount }:
   const gaps =
     names.length === 0
       ? ''
-      : `\nthe last run has left out parts of ${listFirst(names, 10)}; the next one names them again`
+      : `\nthe last run has left out parts of ${listFirst(names, 10)}; run the backfill again to see the reasons`
   return renderTable(COLUMNS, rows, { isHeaderShown: true }) + summary + gaps
 }

@@ -101,7 +101,7 @@ function nextSteps(
   const changed = differences.filter((each) => isMissing(each) || !['count', 'extra'].includes(each.what))
   if (changed.length === 0)
     return [
-      'only the target has more: points that were written there, or deleted on the source since the copy; with --end TIME only older points are compared',
+      'the only differences are extra points on the target, which were written there or deleted on the source since the copy; use --end TIME to compare only older points',
     ]
   const computed = changed.find((each) => writerOf(each) !== null && !isMissing(each))
   const copied = changed.find((each) => writerOf(each) === null || isMissing(each))

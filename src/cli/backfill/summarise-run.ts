@@ -94,7 +94,7 @@ function describeExpired({ expiredShardCount, expiredRowCount }: RunTally, isFro
   if (expired.length === 0) return []
   const advice = isFromFiles
     ? '--keep-expired copies them'
-    : 'a run copies them once the policy is longer on the target'
+    : 'to copy them, increase the duration of the policy on the target, and run the backfill again'
   return [`left out ${expired.join(' and ')} past the duration of the policy; ${advice}`]
 }
 

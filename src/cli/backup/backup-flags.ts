@@ -105,8 +105,14 @@ export const selectionFlags = {
     helpValue: 'NAME',
     summary: 'Only this retention policy; may be repeated.',
   }),
-  start: timeFlag({ helpGroup: SELECTION, summary: 'Only files with rows from this time on, and the whole WAL.' }),
-  end: timeFlag({ helpGroup: SELECTION, summary: 'Only files with rows before this time, and the whole WAL.' }),
+  start: timeFlag({
+    helpGroup: SELECTION,
+    summary: 'Back up only the files with rows at or after this time. The WAL is not filtered.',
+  }),
+  end: timeFlag({
+    helpGroup: SELECTION,
+    summary: 'Back up only the files with rows before this time. The WAL is not filtered.',
+  }),
 }
 
 export const keepFlags = {

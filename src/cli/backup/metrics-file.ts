@@ -31,11 +31,11 @@ const HELP: Readonly<Record<string, string>> = {
   last_success_timestamp_seconds: 'When the last successful backup ended.',
   last_full_timestamp_seconds: 'When the last successful full backup ended.',
   last_failure_timestamp_seconds: 'When the last failed backup ended.',
-  last_set_timestamp_seconds: 'Snapshot time of the last successful set.',
+  last_set_timestamp_seconds: 'Snapshot time of the last successful backup.',
   duration_seconds: 'How long the last successful backup took.',
-  size_bytes: 'Bytes of all data in the last successful set.',
+  size_bytes: 'Bytes of all data in the last successful backup.',
   added_bytes: 'Bytes that the last successful backup added to the repository.',
-  files: 'Parquet files in the last successful set.',
+  files: 'Parquet files in the last successful backup.',
 }
 
 export async function writeMetricsFile(file: string, figures: BackupFigures): Promise<void> {

@@ -17,8 +17,10 @@ export function isPartial({ rowOutcome, missingFiles, shortfall, endedRepairs = 
 export function describeLosses({ removedDatabases, rowOutcome }: Restored): string[] {
   const { expiredRows = 0 } = rowOutcome ?? {}
   return [
-    ...removedDatabases.map((name) => `removed the database ${name}, because the backup does not hold it`),
-    ...(expiredRows === 0 ? [] : [`left out ${formatCount(expiredRows)} rows that are older than their policy keeps`]),
+    ...removedDatabases.map((name) => `removed the database ${name}, because the backup does not contain it`),
+    ...(expiredRows === 0
+      ? []
+      : [`left out ${formatCounted(expiredRows, 'row')} older than the retention policy allows`]),
   ]
 }
 
@@ -42,7 +44,7 @@ export function describeRestored(restored: Restored, isDryRun: boolean): string 
     lines.push(`  first archived ${formatCounted(restored.archivedRecords, 'record')} of the old database`)
   if (replaced) lines.push('  the old database has been replaced')
   if (removedDatabases.length > 0)
-    lines.push(`  removed, because the backup does not hold them: ${removedDatabases.join(', ')}`)
+    lines.push(`  removed, because the backup does not contain them: ${removedDatabases.join(', ')}`)
   return lines.join('\n')
 }
 
@@ -77,7 +79,7 @@ function describePlan(restored: Restored, size: string): string {
   if (rowOutcome === null) {
     if (replaced) lines.push('  the old database would be replaced')
     if (removedDatabases.length > 0) {
-      lines.push(`  would be removed, because the backup does not hold them: ${removedDatabases.join(', ')}`)
+      lines.push(`  would be removed, because the backup does not contain them: ${removedDatabases.join(', ')}`)
     }
     return lines.join('\n')
   }
@@ -94,7 +96,7 @@ function describeRows(rows: RestoreRowsOutcome): string[] {
   if (skippedSlices > 0) lines.push('  continued an interrupted restore')
   if (expiredRows > 0)
     lines.push(
-      `  left out ${formatCount(expiredRows)} rows that are older than their policy keeps; to get them, lengthen it and restore with --if-exists merge`,
+      `  left out ${formatCounted(expiredRows, 'row')} older than the retention policy allows; to get them, increase the duration of the policy and restore with --if-exists merge`,
     )
   if (keptBuckets > 0) {
     const buckets = formatCounted(keptBuckets, 'rollup bucket')

@@ -16,7 +16,7 @@ export const nodeFlag = {
 /** Exit codes of commands that compare the nodes of a cluster. */
 export const COMPARISON_EXITS = `EXIT CODES
   0 healthy   4 server unreachable   5 not an admin   6 no such node   8 a node is behind
-  9 a server holds the data directory`
+  9 the data directory is in use`
 
 /** The nodes that the user wants to see, or all. */
 export function chosenNodes(

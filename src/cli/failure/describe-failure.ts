@@ -136,7 +136,7 @@ const NEXT = {
   missing: 'list what exists: hyperbyte db list, hyperbyte backup list, ls',
   conflict: 'name another target, or see the flags of the command for an existing one: hyperbyte help errors',
   denied: 'give --username and HYPERBYTE_PASSWORD or --password-file, or --token-file with a token that has the scope',
-  locked: 'stop the process that holds it, or use --host instead of --data-dir to go through the server',
+  locked: 'stop the process that is using it, or use --host instead of --data-dir to go through the server',
   'no-space': 'free disk space there, then run the same command again',
 } as const satisfies Partial<Record<ExitName, string>>
 

@@ -70,7 +70,7 @@ export const FAILURE_CODES = {
   },
   locked: {
     exit: 'locked',
-    meaning: 'another process holds the directory, the repository or the job',
+    meaning: 'another process is using the directory, the repository or the job',
     next: 'use --host instead of --data-dir; for repositories --wait-lock 10m',
   },
   'no-space': {

@@ -13,7 +13,7 @@ export const EXIT_CODES = {
   missing: { code: 6, text: 'database, backup, node or file does not exist' },
   conflict: { code: 7, text: 'target exists or is not empty; type conflict; source and target have both changed' },
   mismatch: { code: 8, text: 'a check failed' },
-  locked: { code: 9, text: 'another process holds the data directory, repository or job' },
+  locked: { code: 9, text: 'another process is using the data directory, repository or job' },
   'no-leader': { code: 10, text: 'no quorum or no leader; try again later' },
   'no-space': { code: 11, text: 'disk full on either side' },
 } as const satisfies Record<string, { code: number; text: string }>

@@ -49,7 +49,9 @@ export const sourceFlags = {
     summary:
       "File with a token for the source; InfluxDB 2.x needs an operator's, and InfluxDB 3 an admin's [env: HYPERBYTE_SOURCE_TOKEN].",
   }),
-  'source-timeout': sourceTimeoutFlag('Timeout for the source; a slice that times out is split in half.'),
+  'source-timeout': sourceTimeoutFlag(
+    'Timeout for each request to the source. A time range that times out is split in half and read again.',
+  ),
   'source-ca-file': Flags.string({
     helpGroup: GROUP,
     helpValue: 'FILE',
@@ -97,7 +99,7 @@ export const keepFlags = {
   'keep-expired': Flags.boolean({
     helpGroup: GROUP,
     summary:
-      'From files or 2.x: also copy points that are older than their retention policy, and make that policy endless.',
+      'From files or 2.x: also copy points that are older than their retention policy, and give that policy an infinite duration on the target.',
   }),
 }
 
@@ -137,13 +139,13 @@ export const paceFlags = {
     min: 1,
     max: 64,
     helpValue: 'N',
-    summary: 'Slices or shards to read at the same time.',
+    summary: 'Number of time ranges or shards to read at the same time.',
   }),
   'slice-points': Flags.integer({
     default: DEFAULT_PACE.slicePointCount,
     min: 1000,
     helpValue: 'N',
-    summary: 'Maximum field values per slice; larger slices are split.',
+    summary: 'Maximum number of field values to read in one query. A time range with more is split.',
   }),
   rate: Flags.integer({ min: 1, helpValue: 'VALUES', summary: 'Read at most this many field values per second.' }),
   'max-source-load': Flags.string({

@@ -28,7 +28,7 @@ function refuseInfluxdb3Files(foldersOfPath: ReadonlyMap<string, string[]>, isMe
   const path = foldersOfPath.keys().find((each) => foldersOfPath.get(each)!.length > 0)
   if (path === undefined) return
   if (!isMeasurementTold || new Set([...foldersOfPath.values()].flat()).size > 1) {
-    const message = `${path} holds data of InfluxDB 3, whose files lack the names of their tables and the newest points`
+    const message = `${path} contains data of InfluxDB 3, whose files lack the names of their tables and the newest points`
     const hint = `${INFLUXDB3_ADVICE}; if that is impossible, import the folder dbs/DATABASE/TABLE of each table with --measurement NAME`
     throw new OperationError(message, { exit: 'usage', hint })
   }

@@ -54,7 +54,7 @@ export function refuseMergedPolicies({ paths, files, database, rp, dataDir }: Ta
     ),
   ]
   throw new OperationError(
-    `the files are of the retention ${names.length > 1 ? 'policies' : 'policy'} ${names.join(', ')}, but the import would write them into ${rp ?? 'the default one'}`,
+    `the files come from the retention ${names.length > 1 ? 'policies' : 'policy'} ${names.join(', ')}, but the import would write them into ${rp ?? 'the default one'}`,
     {
       exit: 'usage',
       hint: ['create the database and the policies that are missing, and import each directory:', ...commands].join(

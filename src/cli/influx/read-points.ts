@@ -8,6 +8,7 @@ import { pipeline } from 'node:stream/promises'
 import { encodeLines } from '../../client/codec/encode-line-protocol.ts'
 import { encodeRaw } from '../../client/codec/raw-text.ts'
 import { LineSplitter } from '../../client/codec/split-lines.ts'
+import { counted } from '../../client/text/format-number.ts'
 import type { RefuseLine } from '../../operations/transfer/table/cell.ts'
 import { log } from '../log/command-log.ts'
 import { readFilePieces } from '../read-input.ts'
@@ -127,7 +128,8 @@ async function* translateCsv(path: string, folder: string, input: WriteSources):
     for await (const batch of table.read(signal, refuseLine)) {
       for (const part of splitByType(batch)) {
         const { lines, unspelledCount } = encodeLines(part)
-        if (unspelledCount > 0) refuse(`${unspelledCount} rows have a name that line protocol cannot represent`)
+        if (unspelledCount > 0)
+          refuse(`${counted(unspelledCount, 'row has', 'rows have')} a name that line protocol cannot represent`)
         yield { lines, precision: 'ns' }
       }
     }

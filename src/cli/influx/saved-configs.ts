@@ -75,7 +75,8 @@ export class SavedConfigs {
     if (this.path === devNull) return
     this.#attempt(() => {
       // A rename would replace a device.
-      if (statSync(this.path, { throwIfNoEntry: false })?.isFile() === false) throw new Error('it is no regular file')
+      if (statSync(this.path, { throwIfNoEntry: false })?.isFile() === false)
+        throw new Error('it is not a regular file')
       makeDirectorySync(dirname(this.path), 0o700)
       accessSync(dirname(followLink(this.path)), constants.W_OK)
     })

@@ -37,7 +37,8 @@ const ANEW = 'For another move, start it with a new data directory and a new cli
 const TARGET_FATES = {
   emptied: 'The target is empty, and ready for another move.',
   closed: `The target keeps its points, and refuses changes. ${ANEW}`,
-  untouched: 'The target is unchanged. If it has cut over, it still takes changes, so keep clients away from it.',
+  untouched:
+    'The target is unchanged. If the cut-over has finished, it still accepts changes, so keep clients away from it.',
 } satisfies Record<TargetFate, string>
 
 export function runMoveCommand(flags: MoveFlagValues): Promise<OperationSummary> {
@@ -81,11 +82,11 @@ async function move(clients: Clients, flags: MoveFlagValues, { reporter, signal 
   const proof = `${countedWithCommas(provedCount, 'point')} compared equal`
   if (stage === 'copying') {
     const next = resumeCommand(process.argv.slice(2), { add: ['--cut-over'] })
-    const lines = [`The target is up to date: ${proof}. The source still serves.`, `To finish, run: ${next}`]
+    const lines = [`The target is up to date: ${proof}. Clients still use the source.`, `To finish, run: ${next}`]
     return summarise('copied', lines, { proved_points: provedCount })
   }
   const pause = pauseMs === null ? '' : ` Writers were refused for ${(pauseMs / 1000).toFixed(1)} s.`
-  const lines = [`Moved: ${proof}, and so did the metadata.${pause}`, ...describeRest(target.name)]
+  const lines = [`Moved: ${proof}, and the metadata is equal too.${pause}`, ...describeRest(target.name)]
   const details = {
     proved_points: provedCount,
     pause_ms: pauseMs && Math.round(pauseMs),
@@ -126,7 +127,7 @@ async function abort(clients: Clients, flags: MoveFlagValues, { signal }: Locked
   const record = MoveRecord.read(flags.state)
   await confirmDestruction(`give up the move to ${clients.target.name}`, flags.yes)
   const fate = await abortMove({ ...clients, record, isForced: flags.force, signal })
-  return summarise('aborted', ['The source takes changes.', TARGET_FATES[fate]], { target: fate })
+  return summarise('aborted', ['The source accepts changes.', TARGET_FATES[fate]], { target: fate })
 }
 
 function summarise(outcome: string, lines: readonly string[], details: object): OperationSummary {
@@ -139,7 +140,7 @@ function describePlan({ counts, views }: ServerReport): string[] {
     countedWithCommas(count, noun, `${noun.replace(/y$/, 'ie')}s`),
   )
   return [
-    `The move takes ${moved.join(', ')}, and all other metadata. These replace the users and tokens of the target.`,
+    `The move transfers ${moved.join(', ')}, and all other metadata. These replace the users and tokens of the target.`,
     'On ClickHouse, these things change:',
     '- REPAIR, new rollups, materialized views, tiering, the change feed and the archive of the WAL are refused.',
     ...views.flatMap(describeView),
@@ -149,7 +150,7 @@ function describePlan({ counts, views }: ServerReport): string[] {
 function describeRest(target: string): string[] {
   return [
     `Send all clients to ${target}. The source refuses all changes, and answers queries with its old points.`,
-    'These stay behind: configuration files, backups, and the undo of repairs.',
+    'These are not moved: configuration files, backups, and the saved points for undoing repairs.',
   ]
 }
 
@@ -162,12 +163,12 @@ function describeView({
 }: ServerReport['views'][number]): string[] {
   if (continuation === null)
     return [
-      `- The rollup ${name} of ${database} is closed. It answers for its history, and ${sourcePolicy} keeps all points from then on.`,
+      `- The rollup ${name} of ${database} is closed. Queries of old times still read it, and ${sourcePolicy} keeps all points from then on.`,
     ]
   const end = `- The view ${name} of ${database} ends, and its results stay in ${targetPolicy}.`
-  if ('reason' in continuation) return [`${end} Nothing goes on with it: ${continuation.reason}.`]
+  if ('reason' in continuation) return [`${end} No continuous query can replace it: ${continuation.reason}.`]
   return [
-    `${end} This goes on with it, without later fields and late points:`,
+    `${end} You can replace it as follows, but that misses fields that are added later and points that arrive late:`,
     ...continuation.queries.map(({ text }) => `    ${text}`),
   ]
 }

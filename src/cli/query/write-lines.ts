@@ -19,7 +19,7 @@ import {
   type TypedSelect,
 } from './typed-select.ts'
 
-/** Resolves with the number of rows that line protocol cannot hold, or not completely. */
+/** Resolves with the number of rows that line protocol cannot represent, or not completely. */
 export async function writeLines(
   target: Target,
   call: QueryCall,

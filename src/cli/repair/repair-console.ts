@@ -18,7 +18,10 @@ export interface RepairConsole {
 }
 
 export const repairFlags = {
-  yes: Flags.boolean({ char: 'y', summary: 'Run a REPAIR without asking. Only a terminal asks.' }),
+  yes: Flags.boolean({
+    char: 'y',
+    summary: 'Run a REPAIR without asking for confirmation. The command asks only on a terminal.',
+  }),
 }
 
 export interface RepairFlagValues {

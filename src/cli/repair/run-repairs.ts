@@ -67,7 +67,7 @@ function isCutOff(error: unknown): error is ClientError {
 }
 
 function withWarning({ kind, message, host, cause }: ClientError): ClientError {
-  const hint = 'the repair may go on, also after a restart; look at SHOW REPAIRS before you send it again'
+  const hint = 'the repair may still be running, even after a restart; check SHOW REPAIRS before you send it again'
   return new ClientError(kind, message, { hint, cause, ...(host !== null && { host }) })
 }
 
@@ -101,9 +101,10 @@ class RepairWatch {
   /** Says what remains of the statement after the client has left it. */
   async describeRest(): Promise<string> {
     const running = await this.#find(AbortSignal.timeout(LAST_POLL_MS_MAX))
-    if (running === null) return 'a repair that has begun goes on; SHOW REPAIRS lists it, and STOP REPAIR ID stops it'
-    const fate = this.#target.kind === 'server' ? 'goes on' : 'goes on when a server opens this directory'
-    const stop = `STOP REPAIR ${running.id} stops it after its current slice`
+    if (running === null)
+      return 'a repair that has begun keeps running; SHOW REPAIRS lists it, and STOP REPAIR ID stops it'
+    const fate = this.#target.kind === 'server' ? 'goes on' : 'resumes when a server opens this directory'
+    const stop = `STOP REPAIR ${running.id} stops it after its current time range`
     return `repair ${running.id} ${fate}; SHOW REPAIRS shows its progress\n${stop}`
   }
 

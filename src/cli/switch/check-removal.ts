@@ -55,14 +55,14 @@ export async function checkRemoval(config: LoadedConfig, { influxDir, settle }: 
     // A service that may not read InfluxDB's files compares only this time.
     const isStale = (await metaChangedAtMs(record.place)) > record.finishedAtMs
     if (id === settle || isStale) await saveRecord(dataDir, isSettled ? { ...checked, settled: id } : checked)
-    const finding = isSettled ? 'the changes are settled' : 'no new points or users'
+    const finding = isSettled ? 'the changes are marked as settled' : 'no new points or users'
     if (!record.lacksExpired) return `${finding}: ${verdict}`
     return [
       `the switch left out expired points; if you want them and have not copied them since, first run ${keepCommand(record.place)}`,
       `${finding}: if you do not need the expired points, ${verdict}`,
     ].join('\n')
   }
-  if (settle !== undefined) findings.unshift(`${settle} is not the ID of their present state`)
+  if (settle !== undefined) findings.unshift(`${settle} is not the ID of the current changes`)
   throw new OperationError(["do not delete InfluxDB's files yet:", ...findings].join('\n  '), {
     exit: 'mismatch',
     hint: shell`when this server has all that you want to keep, repeat this check with --settle ${id}`,

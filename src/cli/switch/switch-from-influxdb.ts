@@ -175,7 +175,7 @@ function refuseDefaultAddress({ origins, values, version2 }: LoadedConfig): void
   const consent = values['http.auth-enabled'] || values['http.insecure'] ? '' : ' and `insecure = true`'
   const forAll = version2 ? '--bind :8086' : `\`bind-address = ":8086"\`${consent} to [http]`
   throw new OperationError(
-    'no address is set: influxd then listens for all machines, but this server only for its own',
+    'no address is set: influxd then accepts connections from all machines, but this server only from its own machine',
     {
       exit: 'usage',
       hint: `for all machines, add ${forAll}; for this one only, add --bind 127.0.0.1:8086`,

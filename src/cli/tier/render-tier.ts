@@ -24,7 +24,11 @@ export function renderTier(tier: TierSample): string {
     `owner: ${owner ?? 'none before the first upload'}`,
     ...(garbageCount > 0 ? [`objects of removed files that wait for their deletion: ${garbageCount}`] : []),
     ...(unknownCount > 0 ? [`unknown objects, which the server leaves alone: ${unknownCount}`] : []),
-    ...(isForeign ? ['✗ another data directory has the token, so this one only reads: see hyperbyte tier claim'] : []),
+    ...(isForeign
+      ? [
+          '✗ another data directory owns the folder in the bucket, so this one only reads there: see hyperbyte tier claim',
+        ]
+      : []),
     ...(lastError === null ? [] : [`✗ ${lastError.time} ${lastError.text}`]),
   ].join('\n')
 }

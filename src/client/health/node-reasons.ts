@@ -10,7 +10,7 @@ import { METADATA_PROBLEM } from '../sections/metadata-section.ts'
 import { SAFETY_PROBLEM } from '../sections/safety-section.ts'
 import type { Problem } from '../sections/section.ts'
 import { SECTIONS } from '../sections/sections.ts'
-import { formatSeconds } from '../text/format-number.ts'
+import { counted, formatSeconds } from '../text/format-number.ts'
 
 export interface StatusReason extends Problem {
   readonly node: number
@@ -88,7 +88,7 @@ interface DiskFacts {
 export function diskProblems({ freeBytes, totalBytes, fullInSeconds, flushErrorCount }: DiskFacts): Problem[] {
   const problems: Problem[] = []
   if (flushErrorCount > 0) {
-    const text = `${flushErrorCount} flushes failed since the start`
+    const text = `${counted(flushErrorCount, 'flush', 'flushes')} failed since the start`
     problems.push({ code: 'flush_failed', severity: 'warning', text, hint: 'read the server log' })
   }
   // The disk could not be read.

@@ -60,7 +60,7 @@ function reasons(repairs: readonly RepairState[]): Problem[] {
   return running(repairs).flatMap((repair) => {
     if (repair.lastError === null) return []
     const text = `${nameOf(repair)} waits at ${progressOf(repair)}: ${repair.lastError}`
-    const hint = `correct the cause, and the repair goes on by itself; ${wayOut(repair)}`
+    const hint = `correct the cause, and the repair resumes automatically; ${wayOut(repair)}`
     return [{ code: 'repair_waits', severity: 'warning', text, hint }]
   })
 }
@@ -88,5 +88,5 @@ function progressOf({ points, expectedPoints }: RepairState): string {
 }
 
 function wayOut({ id }: RepairState): string {
-  return `STOP REPAIR ${id} stops it after its current slice`
+  return `STOP REPAIR ${id} stops it after its current time range`
 }

@@ -12,7 +12,7 @@ type FailedChecks = readonly JsonOf<typeof readFailedCheck>[]
 export const SAFETY_PROBLEM = {
   code: 'safety_check_failed',
   severity: 'critical',
-  hint: 'the job has kept its inputs, and is retried; make a backup, and report this bug with hyperbyte debug bundle',
+  hint: 'the job has kept its input files, and is retried; make a backup, and report this bug with hyperbyte debug bundle',
 } as const
 
 const metrics = [

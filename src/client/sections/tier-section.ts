@@ -65,16 +65,19 @@ const metrics = [
   ),
   metricGroup([], ({ state }: Sources) => state && [state], {
     tier_failing: ['1 while requests to the bucket fail.', (tier) => tier.lastError !== null],
-    tier_foreign: ['1 while another data directory has the token.', (tier) => tier.isForeign],
+    tier_foreign: ['1 while another data directory owns the folder in the bucket.', (tier) => tier.isForeign],
     tier_failed_requests_total: ['Requests that failed.', ({ counts }) => counts.failedCount],
-    tier_hedged_requests_total: ['GETs sent again because the first was silent.', ({ counts }) => counts.hedgedCount],
+    tier_hedged_requests_total: [
+      'GET requests that were sent again because the first got no response in time.',
+      ({ counts }) => counts.hedgedCount,
+    ],
     tier_uploaded_bytes_total: ['Bytes uploaded.', ({ counts }) => counts.uploadedBytes],
     tier_downloaded_bytes_total: ['Bytes downloaded.', ({ counts }) => counts.downloadedBytes],
     tier_cache_hits_total: ['Reads of cold files that needed no request.', ({ counts }) => counts.cacheHitCount],
-    tier_cache_misses_total: ['Reads of cold files that needed one.', ({ counts }) => counts.cacheMissCount],
+    tier_cache_misses_total: ['Reads of cold files that needed a request.', ({ counts }) => counts.cacheMissCount],
     tier_cache_bytes: ['Disk space of the cache.', (tier) => tier.cacheBytes],
     tier_garbage_objects: ['Objects of removed files that wait for their deletion.', (tier) => tier.garbageCount],
-    tier_unknown_objects: ["Objects in the owner's folder that no file explains.", (tier) => tier.unknownCount],
+    tier_unknown_objects: ["Objects in the owner's folder that belong to no known file.", (tier) => tier.unknownCount],
   }),
 ]
 

@@ -88,7 +88,7 @@ function reasons(views: readonly ViewState[]): Problem[] {
       view.heldShardGroups === 0
         ? 'SHOW MATERIALIZED VIEWS shows its progress'
         : `to let the raw data expire instead: ${drop}`
-    const hint = `correct the cause, and the view catches up by itself; ${more}`
+    const hint = `correct the cause, and the view catches up automatically; ${more}`
     return [{ code: 'view_fails', severity: 'warning', text, hint }]
   })
 }
@@ -108,12 +108,12 @@ function notices(views: readonly ViewState[]): Omit<Problem, 'severity'>[] {
         {
           code: 'rollup_closed',
           text,
-          hint: 'it answers for the times before its cutoff; newer raw points never expire',
+          hint: 'queries still read it for the times before its cutoff; newer raw points never expire',
         },
       ]
     }
     if (view.lastError !== null || view.bucketsWaiting < NOTICED_BUCKET_COUNT) return []
-    const text = `${nameOf(view)} has ${view.bucketsWaiting} buckets to compute${holdOf(view)}`
+    const text = `${nameOf(view)} has ${counted(view.bucketsWaiting, 'bucket')} to compute${holdOf(view)}`
     return [{ code: 'view_behind', text, hint: 'it computes the newest buckets first' }]
   })
 }

@@ -47,7 +47,7 @@ export class CsvStrings {
     const cells = this.#count === 1 ? '1 cell' : `${this.#count} cells`
     const text =
       this.#handling === 'escape'
-        ? `${cells} got an apostrophe, so that a spreadsheet takes none for a formula; --exact-cells leaves it out`
+        ? `${cells} got an apostrophe, so that a spreadsheet does not evaluate them as formulas; --exact-cells omits the apostrophe`
         : `a spreadsheet may take ${cells} of this CSV for a formula (=, +, -, @); --out or --format xlsx keeps text as text`
     return this.#count === 0 ? [] : [text]
   }

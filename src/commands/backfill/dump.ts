@@ -19,7 +19,7 @@ export default class BackfillDump extends BaseCommand {
 plus a plan and a journal. Run the same command again to resume. Load the files with \`backfill load --from-dir\` or \`influx -import\`.
 
 EXIT CODES
-  0 done   2 wrong flag, or not confirmed   3 done, but line protocol cannot hold some points   4 source unreachable   5 not allowed
+  0 done   2 wrong flag, or not confirmed   3 done, but line protocol cannot represent some points   4 source unreachable   5 not allowed
   6 no such database   7 --out has a finished dump or a different one, or InfluxDB 3 has restarted
   9 another process writes to --out   11 disk full   130 stopped by Ctrl-C`
   static override seeAlso = ['backfill load', 'backfill run']

@@ -13,9 +13,9 @@ import { runInterruptible } from '../../cli/run-interruptible.ts'
 export default class BackfillReplay extends BaseCommand {
   static override summary = "Run the queries of InfluxDB's log on both servers, and compare the results"
   static override description =
-    `Groups the logged queries by shape, and runs a few of each, one at a time. It sends only statements that are proven to be read-only, and never uses a password from the log.
+    `Groups the logged queries by shape, which is the statement without its literal values, and runs a few of each shape, one at a time. It sends only statements that are certainly read-only, and never uses a password from the log.
 
-The report has the differences, the times of both servers, and the clients that use a feature that HyperbyteDB lacks. Undefined orders, the last digits of floats, and points that still arrive or expire are not differences.
+The report shows the differences, the response times of both servers, and the clients that use a feature that HyperbyteDB lacks. It ignores a row order that InfluxDB leaves undefined, the last digits of floats, and points that are still arriving or expiring.
 
 EXIT CODES
   0 no difference   1 the log has no usable query   2 wrong flag   3 no difference, but some queries could not be compared
@@ -40,7 +40,13 @@ EXIT CODES
     ...serverFlags,
     ...copyConsistencyFlag,
     host: hostFlag(['to']),
-    samples: Flags.integer({ default: 3, min: 1, max: 1000, helpValue: 'N', summary: 'Queries to run of each shape.' }),
+    samples: Flags.integer({
+      default: 3,
+      min: 1,
+      max: 1000,
+      helpValue: 'N',
+      summary: 'Number of queries to run for each shape.',
+    }),
     settle: Flags.custom<number>({ parse: parseDurationFlag })({
       default: 60_000,
       defaultHelp: async () => '1m',

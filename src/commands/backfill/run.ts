@@ -95,7 +95,7 @@ EXIT CODES
       multipleNonGreedy: true,
       helpValue: 'DEFINITION',
       summary:
-        "Copy a definition again that was removed or narrowed on the target, such as 'user eva'; may be repeated.",
+        "Copy a definition again although it was removed or restricted on the target, such as 'user eva'; may be repeated.",
     }),
     'leave-out': Flags.string({
       multiple: true,

@@ -44,7 +44,8 @@ EXIT CODES
       this.log(printStatus(status))
       for (const conflict of parts.flatMap(({ conflicts }) => conflicts)) this.log(describeConflict(conflict))
       const isDone = status.measurements.every((each) => each.isDone)
-      if (!isDone && !isInUse) this.logToStderr('the backfill is not running; its command continues it')
+      if (!isDone && !isInUse)
+        this.logToStderr('the backfill is not running; to resume it, run the same backfill command again')
       if (!flags.watch || isDone) return toDocument(status)
       await sleep(WATCH_MS)
     }

@@ -46,7 +46,8 @@ EXIT CODES
     sample: Flags.string({
       default: '100%',
       helpValue: 'P%',
-      summary: 'Fraction of the slices whose values are compared; in the others, they are only counted.',
+      summary:
+        'Fraction of the slices in which to compare the values. In the other slices, the values are only counted.',
     }),
     start: scopeFlags.start,
     end: scopeFlags.end,

@@ -17,7 +17,7 @@ const EXIT_TEXT = `EXIT CODES
 export default class BackupCreate extends BaseCommand {
   static override summary = 'Copy a consistent snapshot of the database to a repository'
   static override description =
-    `A backup is a consistent snapshot, taken while writes continue. Other commands select one with --set ID. The repository stores each file once, so a backup copies only new files. Every backup can still be restored independently. On the server's machine, the command reads the files directly, at low priority. An interrupted backup leaves no backup; run the same command again to resume.
+    `A backup is a consistent snapshot, taken while writes continue. Other commands select one with --set ID. The repository stores each file once, so a backup copies only new files. Every backup can still be restored independently. On the server's machine, the command reads the files directly, at low priority. An interrupted backup cannot be restored; run the same command again to resume it.
 
 --log archives the write-ahead log (WAL) instead: it stores the changes since its last run, so that \`restore --at\` can restore to any moment. Run it every minute, in addition to the nightly backup. The server keeps its WAL for two days after a backup, so you can also run it once after a mistake. If no backup matches the server's WAL, --log takes a new backup first.
 
@@ -25,7 +25,7 @@ Without a --keep flag, a backup removes nothing. The repository remembers a --ke
 
 In a cluster, you can back up any node, because each has all data. The node first catches up with the others, and the command warns about unreachable ones. --log archives the WAL of each node that has a recent backup, so back up two nodes to cover an outage of one.
 
-A full backup (the first one, and then one every --full-every) reads stored files again. An incremental one does so only for files that the last \`verify\` reported as damaged.
+A full backup (the first one, and then one every --full-every) also reads the files that the repository already has. An incremental one does so only for files that the last \`verify\` reported as damaged.
 
 With storage.engine = clickhouse, ClickHouse writes the files, so it needs its own access to the repository. An incremental backup then needs the last full one.
 

@@ -7,9 +7,9 @@ import { BaseCommand } from '../../cli/base-command.ts'
 export default class BackupPassphrase extends BaseCommand {
   static override summary = 'Change the passphrase of an encrypted repository'
   static override description =
-    `The passphrase protects the repository's key, so only one small object changes. Running backups go on. A repository that \`backup copy\` has made keeps the old passphrase until you run this command on it too.
+    `The passphrase protects the repository's key, so only one small object changes. Running backups are not affected. A repository that \`backup copy\` has made keeps the old passphrase until you run this command on it too.
 
-The key itself stays. If a stranger may have had the old passphrase and the repository, move to a new key with \`backup copy --to-passphrase-file\`.
+The key itself does not change. If somebody else may have had both the old passphrase and access to the repository, move to a new key with \`backup copy --to-passphrase-file\`.
 
 EXIT CODES
   0 done   4 repository unreachable   5 wrong passphrase   6 no such repository   7 the repository is not encrypted`

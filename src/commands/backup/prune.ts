@@ -31,7 +31,7 @@ EXIT CODES
   static override flags = {
     ...repoFlags,
     ...keepFlags,
-    partial: Flags.boolean({ default: false, summary: 'Remove only what failed backups left.' }),
+    partial: Flags.boolean({ default: false, summary: 'Remove only unfinished backups and unused blobs.' }),
     set: Flags.string({
       multiple: true,
       multipleNonGreedy: true,

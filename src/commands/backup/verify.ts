@@ -18,7 +18,7 @@ export default class BackupVerify extends BaseCommand {
     `Checks four things: the manifest's checksum, the list of files, the hash of every file, and the content (the registry, the whole WAL, and every Parquet footer). With --read-data, each run hashes a different part of the files. Lists all damage.
 
 EXIT CODES
-  0 intact   4 repository unreachable   6 no such repository or backup   8 damaged   9 another process prunes the repository`
+  0 intact   4 repository unreachable   6 no such repository or backup   8 damaged   9 another process is pruning the repository`
   static override seeAlso = ['backup list', 'restore']
   static override examples = [
     '<%= config.bin %> <%= command.id %> --repo /backup/hb --all',

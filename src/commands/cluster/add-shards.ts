@@ -13,7 +13,7 @@ const ANSWER_MS_MAX = 300_000
 const HINT = 'hyperbyte cluster add-shards --help lists the steps'
 
 export default class ClusterAddShards extends BaseCommand {
-  static override summary = 'Spread new points over more shards of ClickHouse'
+  static override summary = 'Spread new points over more ClickHouse shards'
   static override description =
     `No data moves. A day or week that already has points keeps its shards, and all others use the new ones too. You cannot remove a shard later.
 

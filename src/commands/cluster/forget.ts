@@ -11,7 +11,7 @@ export default class ClusterForget extends BaseCommand {
 Start it without --cluster afterwards.
 
 EXIT CODES
-  0 done   6 no data directory   7 not a node of a cluster   9 a server holds the data directory   11 disk full`
+  0 done   6 no data directory   7 not a node of a cluster   9 the data directory is in use   11 disk full`
   static override seeAlso = ['cluster remove', 'backup', 'serve']
   static override examples = [
     '<%= config.bin %> <%= command.id %> --data-dir /var/lib/hyperbyte',

@@ -10,6 +10,7 @@ import { serverFlags } from '../../cli/flags/connection-flags.ts'
 import { withClient } from '../../cli/open-client.ts'
 import { formatSeconds } from '../../cli/progress/format-quantity.ts'
 import type { ClusterDocument, ClusterNodeDocument } from '../../client/documents/cluster-documents.ts'
+import { counted } from '../../client/text/format-number.ts'
 import { shell } from '../../engine/client.ts'
 
 /** The node that leaves waits for the others at most half of this. */
@@ -59,7 +60,7 @@ EXIT CODES
       const after = (await answer.catch(refuseConflict)) as ClusterDocument
       const given = silence === null ? '' : `, which ${silence}; records that only it had are given up`
       this.log(`removed node ${node.id}${given}`)
-      this.log(`${after.nodes.length} nodes are left, and a write needs ${after.write_needs}`)
+      this.log(`${counted(after.nodes.length, 'node is', 'nodes are')} left, and a write needs ${after.write_needs}`)
       return {
         schema: 'hyperbyte.cluster.remove/1',
         node: node.id,

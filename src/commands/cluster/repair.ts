@@ -22,8 +22,8 @@ interface RepairDocument {
 export default class ClusterRepair extends BaseCommand {
   static override summary = 'Compare the data of all nodes, and repair those that differ'
   static override description =
-    `Nodes do this automatically every ten minutes (cluster.compare-interval), for files that no longer change. This command does it now
-and includes new points. They take about 0.4 s per million. A node that differs from the majority copies the majority's data.
+    `Nodes do this automatically every ten minutes (cluster.compare-interval), for files that no longer change. This command does it now,
+and also compares new points, which takes about 0.4 s per million. A node that differs from the majority copies the majority's data.
 If no majority agrees, as with two nodes, choose the correct node with --node and --from. Replaced files stay in DATA_DIR/replaced
 for a week.
 

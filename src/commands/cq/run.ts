@@ -27,11 +27,11 @@ const SLICE_MS_DEFAULT = 24 * HOUR_MS
 const nowNs = (): bigint => BigInt(Date.now()) * 1_000_000n
 
 export default class CqRun extends BaseCommand {
-  static override summary = 'Run a continuous query over the past'
+  static override summary = 'Run a continuous query over a past time range'
   static override description =
-    `Computes every bucket that overlaps the time range and has ended, in slices of whole buckets, oldest first. It skips buckets whose
+    `Computes every bucket that overlaps the time range and has ended, oldest first, with one SELECT for each --slice. It skips buckets whose
 source points may have expired, so that it never replaces a complete result with a partial one. After Ctrl-C or a failure, it prints
-the command that continues. The user needs READ on the source, and READ and WRITE on the target.
+the command with which you can resume. The user needs READ on the source, and READ and WRITE on the target.
 
 EXIT CODES
   0 done   2 wrong flag   3 done, but old buckets were skipped   4 server unreachable   5 not allowed   6 no such query   130 stopped by Ctrl-C`
@@ -48,14 +48,14 @@ EXIT CODES
       default: HOUR_MS,
       defaultHelp: async () => '1h',
       helpGroup: 'CONNECTION',
-      summary: 'How long to wait for one slice.',
+      summary: 'How long to wait for each SELECT.',
     }),
     database: Flags.string({
       char: 'd',
       helpValue: 'NAME',
-      summary: 'Database of the query, if several have its name.',
+      summary: 'Database of the continuous query, if several databases have one with this name.',
     }),
-    start: timeFlag({ required: true, summary: 'Begin with the bucket that holds this time.' }),
+    start: timeFlag({ required: true, summary: 'Begin with the bucket that contains this time.' }),
     end: timeFlag({ summary: 'Only buckets that begin before this time [default: now].' }),
     slice: durationFlag({ summary: 'Time range of one SELECT; at least one bucket [default: 1d].' }),
     'dry-run': Flags.boolean({ default: false, summary: 'Print what would be computed, but write nothing.' }),

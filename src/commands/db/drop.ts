@@ -16,7 +16,7 @@ import { isRefused } from '../../operations/retry.ts'
 export default class DbDrop extends BaseCommand {
   static override summary = 'Drop a database and all its data'
   static override description = `Shows how much would be lost. Asks for confirmation, unless you pass --yes.
-The drop suspends the scopes with which tokens read the database or delete from it. A restore of the database gives them back.
+Tokens lose their permission to read the database or delete from it. They get it back if you restore the database.
 
 EXIT CODES
   0 dropped   2 not confirmed   4 server unreachable   5 not allowed   6 no such database

@@ -7,9 +7,9 @@ import { targetFlags, withTarget } from '../../cli/open-target.ts'
 import { listPolicies } from '../../client/list-schema.ts'
 
 export default class DbEndRestore extends BaseCommand {
-  static override summary = 'Use a database whose restore has not finished'
+  static override summary = 'Allow queries on a database whose restore has not finished'
   static override description =
-    `A database refuses queries while a restore fills it, and also after that restore has stopped. This command lets it answer with the points that it has.
+    `A database refuses queries during a restore, and also after that restore was interrupted. This command allows queries again, although points may be missing.
 To get all points, run the restore again with --resume instead.
 
 EXIT CODES

@@ -18,7 +18,7 @@ import { writeTar } from '../../operations/bundle/write-tar.ts'
 export default class DebugBundle extends BaseCommand {
   static override summary = 'Collect configuration, versions, metrics and plans into one file for a bug report'
   static override description =
-    `Lists the parts of the file before it writes them. The file holds the names of databases, measurements and tags, the running statements, and the server log. It holds no secrets and no field values: refused lines and the literals of statements are hidden.
+    `Lists the parts of the file before it writes them. The file contains the names of databases, measurements and tags, the running statements, and the server log. It contains no secrets and no field values: refused lines and the literals of statements are hidden.
 
 The server log is limited to the last megabyte, which the server keeps in memory.
 

@@ -19,11 +19,11 @@ const SORTS = {
 export default class DebugCardinality extends BaseCommand {
   static override summary = 'Find the measurements, tags and values with the most series, and who creates them'
   static override description =
-    `A running server counts new series by the hour, and who wrote them (as USER@ADDRESS). It counts from its start; the output says since when. A series that was dropped and created again counts twice.
+    `A running server counts new series by the hour, and who wrote them (as USER@ADDRESS). The counts begin when the server starts, and the output shows that time. A series that was dropped and created again counts twice.
 
 EXIT CODES
   0 done   4 server unreachable   5 not an admin   6 no such database
-  8 with --simulate-limit: a database has more series   9 a server holds the data directory`
+  8 with --simulate-limit: a database has more series   9 the data directory is in use`
   static override seeAlso = ['debug types', 'top']
   static override examples = [
     '<%= config.bin %> <%= command.id %> --top 10 --sort new',

@@ -25,6 +25,7 @@ import type {
   DebugParams,
   DebugTable,
 } from '../../client/documents/debug-documents.ts'
+import { counted } from '../../client/text/format-number.ts'
 
 const REASON = {
   level: 'several files of one level',
@@ -40,7 +41,7 @@ export default class DebugCompact extends BaseCommand {
 
 The command shows the next merge of each shard group that needs one. With --yes it first writes rows in memory to files, which frees the disk space of the WAL, and then merges until no chosen shard group needs it. --since and --until choose a shard group when a file to be merged has rows in that time.
 
-A server merges in the background, as a job that \`hyperbyte top --view jobs\` shows. With --wait the command waits for the job, or without --yes for the merges that run already. Ctrl-C then cancels the job after its running merges. With --data-dir the command always waits.
+A server merges in the background, as a job that \`hyperbyte top --view jobs\` shows. With --wait and --yes, the command waits for that job. With --wait alone, it waits for the merges that are already running. Ctrl-C then cancels the job after its running merges. With --data-dir the command always waits.
 
 --explain lists every shard group and the reason why its files are merged or not. While a shard group receives writes, a server merges four neighbouring files of one level. Later it merges everything that fits into one file. Files of millions of rows that follow each other in time stay separate, because that makes queries faster.
 
@@ -49,7 +50,7 @@ A server merges in the background, as a job that \`hyperbyte top --view jobs\` s
 EXIT CODES
   0 done, or started without --wait   3 some merges failed   4 server unreachable   5 not an admin
   6 no such database, or with --rewrite-old no files of the measurement
-  9 a server holds the data directory   11 disk full   130 stopped by Ctrl-C: finished merges stay`
+  9 the data directory is in use   11 disk full   130 stopped by Ctrl-C: finished merges stay`
   static override seeAlso = ['debug manifest', 'debug verify']
   static override examples = [
     '<%= config.bin %> <%= command.id %> --database telegraf',
@@ -72,7 +73,7 @@ EXIT CODES
         'Merge this many shard groups at the same time; a server allows one for each core and each 512m of memory.limit, at most 4.',
     }),
     wait: Flags.boolean({
-      summary: 'Wait until the merges are done: with --yes the new ones, else those that run now.',
+      summary: 'Wait until the new merges are done. Without --yes, wait for those that are already running.',
     }),
     'rewrite-old': Flags.boolean({
       summary: 'Also rewrite files that have no pages and checksums; they grow a little.',
@@ -99,8 +100,8 @@ EXIT CODES
         this.log(
           merges.length > 0 ? renderMerges(merges, flags) : `nothing ${running.length > 0 ? 'else ' : ''}to merge`,
         )
-      for (const merge of running) this.log(`merging now ${placeOf(merge)}: ${merge.files.length} files`)
-      if (flags.jobs > jobsMax) this.note(`${source.name} allows only ${jobsMax} merges at a time`)
+      for (const merge of running) this.log(`merging now ${placeOf(merge)}: ${counted(merge.files.length, 'file')}`)
+      if (flags.jobs > jobsMax) this.note(`${source.name} allows only ${counted(jobsMax, 'merge')} at a time`)
       const job = flags.yes ? await this.#mergeAll(source, order, merges, flags) : null
       if (!flags.yes && flags.wait) await this.#waitForRunning(source, params, flags)
       if (!flags.yes && !flags.wait && merges.length > 0) log.warn('nothing was changed; add --yes to merge')
@@ -199,7 +200,7 @@ function renderBuckets(buckets: readonly DebugBucket[], options: ListOptions): s
 function renderDone(merge: DebugDoneMerge): string {
   const { files, bytes, written_bytes: written, elapsed_s: seconds } = merge
   const sizes = `${formatBytes(bytes)} → ${formatBytes(written)}`
-  return `merged ${placeOf(merge)}: ${files.length} files, ${sizes}, ${formatSeconds(seconds)}`
+  return `merged ${placeOf(merge)}: ${counted(files.length, 'file')}, ${sizes}, ${formatSeconds(seconds)}`
 }
 
 function placeOf(merge: DebugMerge): string {

@@ -11,6 +11,7 @@ import { OperationError } from '../../cli/failure/operation-error.ts'
 import { targetFlags } from '../../cli/open-target.ts'
 import { type ListOptions, listFlags } from '../../cli/output/list-table.ts'
 import type { DebugAcceptedDamage, DebugDamage } from '../../client/documents/debug-documents.ts'
+import { counted } from '../../client/text/format-number.ts'
 
 /** The ids are part of the URL of a request, whose length is limited. */
 const ACCEPTED_AT_A_TIME_MAX = 500
@@ -24,7 +25,7 @@ export default class ListDamage extends BaseCommand {
 
 EXIT CODES
   0 listed, or accepted   2 not confirmed   4 server unreachable   5 not an admin   6 no damage with this ID
-  9 a server holds the data directory   11 disk full`
+  9 the data directory is in use   11 disk full`
   static override seeAlso = ['debug verify', 'restore', 'debug status']
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
@@ -87,7 +88,7 @@ function describeLoss(damages: readonly DebugDamage[]): string {
     damages.length === 1
       ? (first.path ?? (first.kind === 'unknown-files' ? 'files in the directory "damaged"' : 'records of the WAL'))
       : `${damages.length} data losses`
-  return `${rows} rows${more} of ${what}`
+  return `${counted(rows, 'row')}${more} of ${what}`
 }
 
 function renderDamages(damages: readonly DebugDamage[], options: ListOptions): string {

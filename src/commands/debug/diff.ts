@@ -22,18 +22,18 @@ const DIGEST_MS_MAX = 3_600_000
 export default class DebugDiff extends BaseCommand {
   static override summary = 'Compare two servers or data directories and list the differences'
   static override description =
-    `Compares databases, policies, views, rollups, measurements and field types, then the number and a hash of the rows of each day of each measurement, then single rows. Each side is the address of a server, which may be an InfluxDB and may name a login (http://NAME:PASSWORD@HOST:8086), or the data directory of a stopped server. Reads everything once on both sides unless --since and --until limit it.
+    `Compares databases, policies, views, rollups, measurements and field types, then the number and a hash of the rows of each day of each measurement, then single rows. Each side is the address of a server, which may be an InfluxDB and may include a login (http://NAME:PASSWORD@HOST:8086), or the data directory of a stopped server. Reads everything once on both sides unless --since and --until limit it.
 
 The command reads both sides in parts, with one query at a time on each. If a server aborts a query, the command retries it in two halves. If a server is busy, it retries later. The result does not depend on that.
 
---level file also lists the Parquet files that only one side has. Two databases may hold the same rows in different files, because they flush and merge at different times. The command mentions such files but does not count them as a difference.
+--level file also lists the Parquet files that only one side has. Two databases may store the same rows in different files, because they flush and merge at different times. The command mentions such files but does not count them as a difference.
 
 --fix treats the first side as correct. For days that differ, and for measurements that the second side lacks, it writes every row of the first side to the second, then compares again. It keeps rows that only the second side has, and creates no databases or policies.
 
 EXIT CODES
   0 no difference, or --fix --yes has removed them all   1 a side failed   3 no difference, but the comparison is empty or incomplete
   4 a server is unreachable   5 not allowed   6 no such database, measurement or directory   7 one of --nodes is unreachable
-  8 they differ   9 a server holds a directory   130 stopped by Ctrl-C`
+  8 they differ   9 a data directory is in use   130 stopped by Ctrl-C`
   static override seeAlso = ['debug verify', 'backfill verify']
   static override examples = [
     '<%= config.bin %> <%= command.id %> http://old:8086 http://new:8086 --database telegraf --since -7d',

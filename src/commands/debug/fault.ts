@@ -56,7 +56,7 @@ EXIT CODES
       default: 1000,
       defaultHelp: async () => '1s',
       helpValue: 'DURATION',
-      summary: 'How long delay-writes and delay-queries hold a request, at most a minute.',
+      summary: 'How long delay-writes and delay-queries delay a request, at most a minute.',
     }),
     share: Flags.custom<number>({ parse: parseShareFlag })({
       default: 1,

@@ -34,7 +34,7 @@ export default class DebugHealth extends BaseCommand {
 
 EXIT CODES
   0 healthy   4 server unreachable   5 not an admin   6 no such node   8 a probe failed, or the backup is overdue
-  9 a server holds the data directory`
+  9 the data directory is in use`
   static override seeAlso = ['health', 'debug status']
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
@@ -44,7 +44,9 @@ EXIT CODES
     ...targetFlags,
     ...nodeFlag,
     ...checkFlags,
-    check: Flags.boolean({ summary: 'Changes nothing: a failed probe exits with code 8 without this flag too.' }),
+    check: Flags.boolean({
+      summary: 'Has no effect, because the command always exits with code 8 when a probe fails.',
+    }),
   }
 
   async run() {

@@ -13,7 +13,7 @@ import { counted } from '../../client/text/format-number.ts'
 export default class DebugManifest extends BaseCommand {
   static override summary = 'List the live files with rows, sizes, times and hashes'
   static override description = `EXIT CODES
-  0 done   4 server unreachable   5 not an admin   6 no such database or data directory   9 a server holds it`
+  0 done   4 server unreachable   5 not an admin   6 no such database or data directory   9 the data directory is in use`
   static override seeAlso = ['debug parquet', 'debug compact']
   static override examples = [
     '<%= config.bin %> <%= command.id %> --database telegraf --measurement cpu',

@@ -12,7 +12,7 @@ export default class DebugMetrics extends BaseCommand {
   static override description = `For monitoring, scrape /metrics of the server instead.
 
 EXIT CODES
-  0 done   4 server unreachable   5 not an admin   9 a server holds the data directory`
+  0 done   4 server unreachable   5 not an admin   9 the data directory is in use`
   static override seeAlso = ['debug status', 'top']
   static override examples = [
     '<%= config.bin %> <%= command.id %>',

@@ -6,6 +6,7 @@ import { describeParquetFile, type ParquetDescription, readEveryRow } from '../.
 import { textColumns } from '../../cli/debug/text-columns.ts'
 import { exitCode } from '../../cli/failure/exit-codes.ts'
 import { formatBytes } from '../../cli/progress/format-quantity.ts'
+import { counted } from '../../client/text/format-number.ts'
 
 export default class DebugParquet extends BaseCommand {
   static override summary = 'Show schema, row groups, statistics and encodings of a Parquet file'
@@ -34,7 +35,7 @@ EXIT CODES
 }
 
 function renderDescription({ rows, bytes, created_by, columns, row_groups }: ParquetDescription): string {
-  const head = `${rows} rows, ${formatBytes(bytes)}, ${row_groups} row groups, written by ${created_by ?? 'an unknown program'}`
+  const head = `${counted(rows, 'row')}, ${formatBytes(bytes)}, ${counted(row_groups, 'row group')}, written by ${created_by ?? 'an unknown program'}`
   const table = columns.map((column) => [
     column.name,
     column.type,

@@ -9,6 +9,7 @@ import { targetFlags } from '../../cli/open-target.ts'
 import { formatBytes } from '../../cli/progress/format-quantity.ts'
 import type { DebugAnalysis, DebugRead, DebugPlan as Plan } from '../../client/documents/debug-documents.ts'
 import { STORE_SECTIONS } from '../../client/sections/sections.ts'
+import { counted } from '../../client/text/format-number.ts'
 
 export default class DebugPlan extends BaseCommand {
   static override summary = 'Show how a statement would run: tree, reads, files, and with --analyze its times'
@@ -17,7 +18,7 @@ With --flux, it shows the steps of a script, and which of them are pushed down i
 
 EXIT CODES
   0 done   1 the statement is wrong   2 no statement   4 server unreachable   5 not an admin   6 no such database
-  9 a server holds the data directory`
+  9 the data directory is in use`
   static override seeAlso = ['debug slow', 'query']
   static override examples = [
     `<%= config.bin %> <%= command.id %> -d telegraf 'SELECT mean(usage_idle) FROM cpu WHERE time > now() - 1d GROUP BY host'`,
@@ -28,7 +29,7 @@ EXIT CODES
   static override flags = {
     ...targetFlags,
     ...databaseFlags,
-    analyze: Flags.boolean({ summary: 'Run the SELECT and show the way of each read, and the times.' }),
+    analyze: Flags.boolean({ summary: 'Run the SELECT, and show the access path of each read and the time taken.' }),
     flux: Flags.boolean({ exclusive: ['tree'], summary: 'The statement is a Flux script.' }),
     tree: Flags.boolean({ summary: 'Print the syntax tree as well.' }),
   }
@@ -72,17 +73,23 @@ function renderRead(read: DebugRead): string {
     `  series  ${series}`,
     ...(store
       ? [`  rows    in ${store.title}`]
-      : [`  memory  ${memory_rows} rows`, `  files   ${files.length} with ${rows} rows, ${formatBytes(bytes)}`]),
+      : [
+          `  memory  ${counted(memory_rows, 'row')}`,
+          `  files   ${files.length} with ${counted(rows, 'row')}, ${formatBytes(bytes)}`,
+        ]),
     ...files.map(
-      (file) => `          ${file.path}  ${file.rows} rows  ${formatBytes(file.bytes)}${file.cold ? '  cold' : ''}`,
+      (file) =>
+        `          ${file.path}  ${counted(file.rows, 'row')}  ${formatBytes(file.bytes)}${file.cold ? '  cold' : ''}`,
     ),
-    ...(cold.length === 0 ? [] : [`  cold    ${cold.length} files, at most ${formatBytes(coldBytes)} to fetch`]),
+    ...(cold.length === 0
+      ? []
+      : [`  cold    ${counted(cold.length, 'file')}, at most ${formatBytes(coldBytes)} to fetch`]),
   ].join('\n')
 }
 
 function renderAnalysis({ planning_ms, running_ms, rows, series, ways, error }: DebugAnalysis): string {
   return [
-    `planned in ${planning_ms.toFixed(1)} ms, ran in ${running_ms.toFixed(1)} ms: ${rows} rows in ${series} series`,
+    `planned in ${planning_ms.toFixed(1)} ms, ran in ${running_ms.toFixed(1)} ms: ${counted(rows, 'row')} in ${series} series`,
     ...(error === null ? [] : [`✗ ${error}`]),
     ...ways.map(({ measurement, way, reason }) => `way  ${way} for ${measurement}: ${reason}`),
   ].join('\n')

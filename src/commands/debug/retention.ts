@@ -17,7 +17,7 @@ export default class ShowRetention extends BaseCommand {
 --accept-clock confirms that the clock is correct, and drops the listed shard groups.
 
 EXIT CODES
-  0 listed, or dropped   2 not confirmed   4 server unreachable   5 not an admin   9 a server holds the data directory`
+  0 listed, or dropped   2 not confirmed   4 server unreachable   5 not an admin   9 the data directory is in use`
   static override seeAlso = ['debug status', 'debug topology']
   static override examples = [
     '<%= config.bin %> <%= command.id %>',

@@ -53,7 +53,7 @@ export default class DebugSlow extends BaseCommand {
   static override summary = 'List running statements and the most expensive ones, and kill one with --kill'
   static override description =
     `The server groups statements that differ only in their literals. It counts since its start or the last --reset.
-PANEL names the panel or alert rule of Grafana. If several send a statement, it is the one with the slowest run.
+PANEL names the Grafana panel or alert rule that sent the statement. If several sent it, PANEL names the one with the slowest run.
 
 EXIT CODES
   0 done   1 --kill: no such statement   4 server unreachable   5 not an admin`

@@ -23,7 +23,7 @@ const WATCH_MS_MIN = 100
 export default class DebugStatus extends BaseCommand {
   static override summary = 'Show whether the server is healthy, and if not, why'
   static override description =
-    `Refused clients are notices: they change neither the state nor the exit code. With --check-format nagios it exits with 0 (ok), 1 (warning), 2 (critical) or 3 (unknown) instead.
+    `Refused requests are shown as notices, which change neither the health state nor the exit code. With --check-format nagios it exits with 0 (ok), 1 (warning), 2 (critical) or 3 (unknown) instead.
 
 EXIT CODES
   0 done   4 server unreachable   5 not an admin   8 with --check: something is wrong`

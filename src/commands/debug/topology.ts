@@ -14,7 +14,7 @@ import { copySections, readSections, STORE_SECTIONS } from '../../client/section
 export default class DebugTopology extends BaseCommand {
   static override summary = 'Show the nodes with their roles and databases'
   static override description = `EXIT CODES
-  0 done   4 server unreachable   5 not an admin   9 a server holds the data directory`
+  0 done   4 server unreachable   5 not an admin   9 the data directory is in use`
   static override seeAlso = ['debug status', 'debug manifest']
   static override examples = [
     '<%= config.bin %> <%= command.id %>',

@@ -16,7 +16,7 @@ export default class DebugTypes extends BaseCommand {
 
 EXIT CODES
   0 every field has one type   4 server unreachable   5 not an admin   6 no such database   8 some have more
-  9 a server holds the directory`
+  9 the data directory is in use`
   static override seeAlso = ['debug cardinality', 'backfill plan']
   static override examples = [
     '<%= config.bin %> <%= command.id %>',

@@ -11,6 +11,7 @@ import { formatBytes } from '../../cli/progress/format-quantity.ts'
 import { ProgressReporter, progressFlags } from '../../cli/progress/progress-reporter.ts'
 import { runInterruptible } from '../../cli/run-interruptible.ts'
 import type { DebugFile } from '../../client/documents/debug-documents.ts'
+import { counted } from '../../client/text/format-number.ts'
 import { RateLimiter } from '../../operations/rate-limiter.ts'
 
 export default class DebugVerify extends BaseCommand {
@@ -20,7 +21,7 @@ export default class DebugVerify extends BaseCommand {
 
 EXIT CODES
   0 all files are good   4 server unreachable   5 not an admin   6 no such database
-  8 some files are damaged: they are listed   9 a server holds the data directory   130 stopped by Ctrl-C`
+  8 some files are damaged: they are listed   9 the data directory is in use   130 stopped by Ctrl-C`
   static override seeAlso = ['debug damage', 'debug wal', 'backup verify']
   static override examples = [
     '<%= config.bin %> <%= command.id %> --rate 50MiB',
@@ -53,7 +54,7 @@ EXIT CODES
       const [local, cold] = [all.filter((file) => !file.cold), all.filter((file) => file.cold)]
       const chosen = [...sample(local, flags.sample), ...sample(cold, flags.cold ?? 0)]
       if (cold.length > 0 && flags.cold === undefined)
-        this.note(`${cold.length} cold files are skipped; --cold reads them`)
+        this.note(`${counted(cold.length, 'cold file is', 'cold files are')} skipped; --cold reads them`)
       const { faults, goneCount } = await this.#readAll(source, chosen, flags)
       const bytes = chosen.reduce((sum, file) => sum + file.bytes, 0)
       const sign = faults.length === 0 ? '✓' : '✗'

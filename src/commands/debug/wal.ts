@@ -11,6 +11,7 @@ import { targetFlags } from '../../cli/open-target.ts'
 import { type ListOptions, listShapeFlags } from '../../cli/output/list-table.ts'
 import { formatBytes } from '../../cli/progress/format-quantity.ts'
 import type { DebugLog } from '../../client/documents/debug-documents.ts'
+import { counted } from '../../client/text/format-number.ts'
 import { shell } from '../../engine/client.ts'
 import type { StoreRepairOutcome } from '../../engine/index.ts'
 
@@ -22,7 +23,7 @@ export default class DebugWal extends BaseCommand {
 
 EXIT CODES
   0 the WAL is good, or was repaired   4 server unreachable   5 not an admin   6 no such data directory   8 it is damaged
-  9 a server holds the directory`
+  9 the data directory is in use`
   static override seeAlso = ['debug verify', 'restore']
   static override examples = [
     '<%= config.bin %> <%= command.id %> --from 1 --count 20',
@@ -34,7 +35,7 @@ EXIT CODES
     ...targetFlags,
     ...yesFlag,
     ...listShapeFlags,
-    from: Flags.string({ helpValue: 'SEQUENCE', summary: 'List records from this sequence on.' }),
+    from: Flags.string({ helpValue: 'SEQUENCE', summary: 'List the records from this sequence number on.' }),
     count: Flags.integer({
       min: 0,
       max: 10_000,
@@ -52,7 +53,7 @@ EXIT CODES
     const { flags } = await this.parse(DebugWal)
     const { from = '0', type } = flags
     if (!/^\d{1,18}$/.test(from)) {
-      throw new OperationError(shell`--from ${from} is not the sequence of a record`, { exit: 'usage' })
+      throw new OperationError(shell`--from ${from} is not the sequence number of a record`, { exit: 'usage' })
     }
     const isListed = flags.from !== undefined || type !== undefined
     const log = await readLog(flags, { from, type, count: flags.count ?? (isListed ? LISTED_COUNT : 0) })
@@ -108,7 +109,7 @@ function renderLog(log: DebugLog, options: ListOptions): string {
     rows.length === 0
       ? ''
       : `${textColumns(['#RECORD', 'TYPE', '#SIZE', 'TIME', 'DATABASE', 'POLICY', 'STATE'], rows, options)}\n`
-  const facts = `${log.records} records, ${formatBytes(log.bytes)}; up to ${log.flushed_sequence} in files, last ${log.last_sequence}`
+  const facts = `${counted(log.records, 'record')}, ${formatBytes(log.bytes)}; up to ${log.flushed_sequence} in files, last ${log.last_sequence}`
   const { damage } = log
   const word =
     damage === null

@@ -10,7 +10,8 @@ import { formatTime } from '../../engine/client.ts'
 
 export default class TaskRun extends BaseCommand {
   static override summary = 'Run a task once, and wait for it'
-  static override description = `A run for a past time is refused if points that it reads may have expired since.
+  static override description =
+    `The server refuses a run for a past time if the points that the script reads may have expired.
 
 EXIT CODES
   0 done   1 the run has failed   4 server unreachable   5 not allowed   6 no such task`

@@ -9,7 +9,7 @@ import { maskFor } from '../../client/text/mask-controls.ts'
 export default class TaskUpdate extends BaseCommand {
   static override summary = 'Pause, resume, change or adopt a task'
   static override description =
-    `A task that becomes active catches up on the runs that it has missed, unless it follows InfluxDB 2.x. A new script leaves the owner as it is, and runs with the privileges that both of you have.
+    `A task that becomes active catches up on the runs that it has missed, unless it follows InfluxDB 2.x. A new script does not change the owner, and runs with only the privileges that both you and the owner have.
 
 EXIT CODES
   0 changed   1 the script is invalid   4 server unreachable   5 not allowed   6 no such task`

@@ -6,13 +6,13 @@ import { withDebugSource } from '../../cli/debug/debug-source.ts'
 import { targetFlags } from '../../cli/open-target.ts'
 
 export default class TierClaim extends BaseCommand {
-  static override summary = 'Take over the objects of the data directory that this one is a copy of'
+  static override summary = 'Make a copied data directory the owner of its folder in the S3 bucket'
   static override description =
-    `Only one data directory may upload and delete in its folder of the bucket. A copy, such as a disk snapshot, only reads there. Claim the folder when the original is gone for good: the new owner deletes objects that the original may still need.
+    `Only one data directory may upload and delete in its folder of the bucket. A copy, such as a disk snapshot, only reads there. Claim the folder only when the original is permanently gone, because the new owner deletes objects that the original may still need.
 
 EXIT CODES
   0 done, or it is the owner already   1 tiering is off   2 not confirmed   4 server or bucket unreachable   5 not an admin
-  9 a server holds the data directory`
+  9 the data directory is in use`
   static override seeAlso = ['tier status', 'restore']
   static override examples = [
     '<%= config.bin %> <%= command.id %>',

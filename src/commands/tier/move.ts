@@ -8,13 +8,13 @@ import { renderTier, showTransfer } from '../../cli/tier/render-tier.ts'
 import { readTierSample } from '../../client/sections/tier-section.ts'
 
 export default class TierMove extends BaseCommand {
-  static override summary = 'Move the files that are due into the bucket now, and wait for them'
+  static override summary = 'Move the files that are old enough for tiering to the S3 bucket now'
   static override description =
     `A server does this in the background, where a small file first waits ten minutes for a merge. The command also uploads the catalog, and prints the status.
 
 EXIT CODES
-  0 done   1 tiering is off, or the token is foreign   4 server or bucket unreachable   5 not an admin
-  9 a server holds the data directory`
+  0 done   1 tiering is off, or another data directory owns the folder in the bucket   4 server or bucket unreachable   5 not an admin
+  9 the data directory is in use`
   static override seeAlso = ['tier status', 'tier recall']
   static override examples = [
     '<%= config.bin %> <%= command.id %>',

@@ -9,15 +9,16 @@ import { OperationError } from '../../cli/failure/operation-error.ts'
 import { targetFlags } from '../../cli/open-target.ts'
 import { formatBytes } from '../../cli/progress/format-quantity.ts'
 import { ClientError } from '../../client/client-error.ts'
+import { counted } from '../../client/text/format-number.ts'
 
 export default class TierPurge extends BaseCommand {
-  static override summary = 'Delete the objects of a departed node or a lost data directory'
+  static override summary = 'Delete the objects of a removed node or a lost data directory from the S3 bucket'
   static override description =
-    `Without OWNER the command lists the owners in the bucket. The server refuses its own ID, and an owner whose server has written a heartbeat in the last three hours. A server that is stopped writes none, so make sure that OWNER is gone for good.
+    `Without OWNER the command lists the owners in the bucket. The server refuses its own ID, and an owner whose server has written a heartbeat in the last three hours. A server that is stopped writes none, so make sure that OWNER is permanently gone.
 
 EXIT CODES
   0 done   1 tiering is off   2 not confirmed   4 server or bucket unreachable   5 not an admin   6 no such owner
-  7 the owner is in use   9 a server holds the data directory`
+  7 the owner is in use   9 the data directory is in use`
   static override seeAlso = ['tier status', 'cluster remove']
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
@@ -57,13 +58,13 @@ EXIT CODES
         throw new OperationError(`${found.owner} is the ID of ${source.name} itself`, { exit: 'conflict', hint })
       }
       await confirmDestruction(
-        `delete ${found.objects} objects of ${found.owner}, ${formatBytes(found.bytes)}`,
+        `delete ${counted(found.objects, 'object')} of ${found.owner}, ${formatBytes(found.bytes)}`,
         flags.yes,
       )
       const purged = await source
         .ask('tier-purge', { owner: found.owner, force: String(flags.force === true) })
         .catch(explainInUse)
-      this.log(`deleted ${purged.objects} objects, ${formatBytes(purged.bytes)}`)
+      this.log(`deleted ${counted(purged.objects, 'object')}, ${formatBytes(purged.bytes)}`)
       return { schema, owners: owners.filter((each) => each !== found), purged }
     })
   }

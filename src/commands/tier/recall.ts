@@ -9,13 +9,13 @@ import { progressFlags } from '../../cli/progress/progress-reporter.ts'
 import { showTransfer } from '../../cli/tier/render-tier.ts'
 
 export default class TierRecall extends BaseCommand {
-  static override summary = 'Bring back the cold files that are not due'
+  static override summary = 'Move cold files that are newer than tier.after back to the local disk'
   static override description =
     `First raise tier.after or tier.after-by-policy, and restart the server. With "never" all files come back, and you can then remove tier.url. After Ctrl-C, the same command brings back the rest.
 
 EXIT CODES
   0 done   1 tiering is off   4 server or bucket unreachable   5 not an admin   6 no such database
-  9 a server holds the data directory   11 disk full`
+  9 the data directory is in use   11 disk full`
   static override seeAlso = ['tier status', 'help config']
   static override examples = [
     '<%= config.bin %> <%= command.id %> --database telegraf',
@@ -33,7 +33,10 @@ EXIT CODES
       showTransfer(source, flags, 'download', () => source.ask('tier-recall', { db: flags.database ?? '' })),
     )
     this.log(`recalled ${files === 1 ? '1 file' : `${files} files`}, ${formatBytes(bytes)}`)
-    if (files === 0) this.note('a file that is due stays cold: raise tier.after, or set it to "never"')
+    if (files === 0)
+      this.note(
+        'files older than tier.after stay in the bucket; to recall them, raise tier.after, or set it to "never"',
+      )
     return { schema: 'hyperbyte.tier.recall/1', files, bytes }
   }
 }

@@ -9,10 +9,10 @@ import { readTierSample } from '../../client/sections/tier-section.ts'
 export default class TierStatus extends BaseCommand {
   static override summary = 'Show local, waiting, cold and cached bytes by retention policy'
   static override description =
-    `Waiting files are local and due to move. The command sends no request to the bucket. In a cluster it shows the node that responds.
+    `Waiting files are old enough for tiering, but have not moved to the bucket yet. The command sends no request to the bucket. In a cluster it shows the node that responds.
 
 EXIT CODES
-  0 done   1 tiering is off   4 server unreachable   5 not an admin   9 a server holds the data directory`
+  0 done   1 tiering is off   4 server unreachable   5 not an admin   9 the data directory is in use`
   static override seeAlso = ['tier recall', 'debug manifest', 'doctor']
   static override examples = [
     '<%= config.bin %> <%= command.id %>',

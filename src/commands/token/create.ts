@@ -26,7 +26,7 @@ monitor is for /metrics, top --readonly and debug status. backup takes backups, 
 With --tag, the token reads and writes only the series with one of these values of the tag. It can have only read:DB and append:DB,
 and cannot use SQL. The command says how many series match now. Write a comma in a value as \\, in single quotes.
 
-A running server stores a token only if it has authentication, or if http.auth-enabled = false says that it must have none.
+A running server creates a token only if authentication is on, or if you have turned it off explicitly with http.auth-enabled = false.
 
 EXIT CODES
   0 created   2 wrong name, scope, tag or value, or no authentication   4 server unreachable   5 not an admin   7 the name or value is in use`

@@ -13,7 +13,7 @@ export default class TokenRevoke extends BaseCommand {
   static override description =
     `The server refuses the token from its next request on. In a cluster, the command waits for all nodes, and names those that do not confirm.
 
-It also names the tasks of the token. They stop, unless the token has the scope admin and a user: then they go on as that user.
+It also names the tasks of the token. They stop, unless the token has the scope admin and a user: then they keep running as that user.
 
 EXIT CODES
   0 revoked   4 server unreachable   5 not an admin   6 no such token`
@@ -30,7 +30,7 @@ EXIT CODES
     const revoked = await withTokens(flags, (admin) => admin.revoke(args.name))
     this.log(`revoked token ${args.name}`)
     for (const { id, name, goes_on_as: user } of revoked.tasks) {
-      if (user !== null) this.log(maskFor(process.stdout, `task ${name} goes on as the user ${user}`))
+      if (user !== null) this.log(maskFor(process.stdout, `task ${name} keeps running as the user ${user}`))
       else
         log.problem(
           maskFor(

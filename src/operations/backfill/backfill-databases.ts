@@ -264,7 +264,7 @@ class BackfillRun {
     const [conflict] = copies.flatMap((copy) => copy.conflicts)
     if (conflict === undefined || copies.some(({ plan }) => withoutConflicts(plan).measurements.length > 0)) return
     throw new ClientError('conflict', 'nothing can be copied: every measurement has a field of several types', {
-      hint: '--on-type-conflict keep copies each shard group with its type; float, suffix and skip make one type',
+      hint: '--on-type-conflict keep copies each shard group with its type; float, suffix and skip give each field one type',
     })
   }
 

@@ -80,7 +80,7 @@ export function refuseOtherSource(source: OpenedSource, state: StateDirectory): 
     for (const { name: policy, alias } of policies) {
       const now = alias && source.findBucket(alias.id)
       if (!now || (now.database === earlier.database && now.retentionPolicy === policy)) continue
-      const change = now.name === alias.name ? 'has another mapping' : `has the name ${now.name}`
+      const change = now.name === alias.name ? 'has another mapping' : `was renamed to ${now.name}`
       throw new ClientError(
         'conflict',
         `nothing was copied, because the bucket ${alias.name} ${change} since the last run`,

@@ -15,8 +15,7 @@ const OTHER_VERSION: SettingDifference = {
   subject: 'version of InfluxDB',
   source: '2',
   target: '1',
-  advice:
-    'the source stands in for InfluxDB 2.x, but the target for 1.x; run hyperbyte influxdb-version 2 --org NAME there',
+  advice: 'the source acts as InfluxDB 2.x, but the target as 1.x; run hyperbyte influxdb-version 2 --org NAME there',
 }
 
 /** Finds none unless the whole server is copied. A configuration that only the target has is the user's own. */

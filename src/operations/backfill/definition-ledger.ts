@@ -245,11 +245,11 @@ export class DefinitionLedger {
       )
     } else if (status === 'uncertain') {
       differs(
-        `the ${subject} is not copied, because the state directory does not tell whether it was withdrawn on the target; add ${recreate} or ${leaveOut}`,
+        `the ${subject} is not copied, because the state directory does not tell whether it was removed on the target; add ${recreate} or ${leaveOut}`,
       )
     } else {
       this.#options.onWithdrawn?.(
-        `the ${subject} was ${isPresent ? 'changed' : 'removed'} on the target, and stays so; to copy it again, add ${recreate}`,
+        `the ${subject} was ${isPresent ? 'changed' : 'removed'} on the target, so the backfill leaves it that way; to copy it again, add ${recreate}`,
       )
     }
   }

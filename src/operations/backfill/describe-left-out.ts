@@ -12,7 +12,7 @@ import { settledField, type TypeChoice } from './settle-types.ts'
 export function describeConflict({ database, measurement, place, types }: TypeConflict): string {
   return (
     `${database}: ${measurement} is not copied, because the field ${place} has several types (${types.join(', ')}); ` +
-    '--on-type-conflict keep copies each shard group with its type; float, suffix and skip make one type'
+    '--on-type-conflict keep copies each shard group with its type; float, suffix and skip give each field one type'
   )
 }
 
@@ -38,7 +38,7 @@ export function describeLeftOutView(leftOut: LeftOutView): string[] {
         ]
       : []),
     `  the source has: ${statementOf(leftOut)}`,
-    ...continuousQueries.map((text) => `  to go on after the last run: ${text}`),
+    ...continuousQueries.map((text) => `  to keep aggregating after the last run: ${text}`),
   ]
 }
 

@@ -51,7 +51,7 @@ export async function withBackfillSource<T>(
   await using client = await connectSource(name, given, call.signal)
   const refuse = (flags: Record<string, unknown>, needed: string): void => {
     const flag = Object.keys(flags).find((each) => flags[each])
-    if (flag) throw new ClientError('usage', `--${flag} needs ${needed}, and ${client.name} is none`)
+    if (flag) throw new ClientError('usage', `--${flag} needs ${needed}, but ${client.name} is not one`)
   }
   const { walPath, metaPath, backup, hasAllShards, org, isExpiredKept } = given
   refuse(
@@ -95,7 +95,7 @@ export function refuseWritingSource(source: string | undefined, paths: Record<st
   if (source === undefined || !isSourcePath(source)) return
   for (const [flag, path] of Object.entries(paths)) {
     if (path === undefined || !liesIn(path, source)) continue
-    throw new ClientError('usage', `${flag} ${path} lies in the source, which is never written`, {
+    throw new ClientError('usage', `${flag} ${path} is inside the source, and a backfill never writes there`, {
       hint: `give ${flag} a path outside ${join(realPathOf(source), sep)}`,
     })
   }

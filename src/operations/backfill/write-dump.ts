@@ -32,7 +32,7 @@ export async function writeDump(options: DumpOptions, context: BackfillContext):
   refuseOtherScope(scope, state)
   const { isEmpty, isInterrupted, isPlanned } = state.readJournal()
   if (!isEmpty && isPlanned && !isInterrupted) {
-    const hint = 'a dump gets no later points; name a new directory with --out'
+    const hint = 'a finished dump cannot be extended; name a new directory with --out'
     throw new ClientError('conflict', `${state.path} already has a finished dump`, { hint })
   }
   const url = required(options.source.address ?? saved?.source.url, '--source URL')

@@ -31,7 +31,7 @@ function parquetContent({ files, registry, log, added, verified }: Manifest): Ba
     checkFolder: async () => [],
     describe: () => [
       `registry   ${formatBytes(registry.unpackedSize)}`,
-      `WAL        ${log.records} records after ${log.flushedSequence}, ${formatBytes(log.unpackedSize)}`,
+      `WAL        ${counted(log.records, 'record')} after ${log.flushedSequence}, ${formatBytes(log.unpackedSize)}`,
     ],
     describeCreation: ({ newFiles, newFileBytes, newLogBytes, newRegistryBytes, elapsedMs }, isDryRun) => [
       `  registry     ${formatBytes(newRegistryBytes)}`,

@@ -15,6 +15,7 @@
 
 import { createHash } from 'node:crypto'
 import { ClientError } from '../../client/client-error.ts'
+import { counted } from '../../client/text/format-number.ts'
 import { eachAtOnce } from '../../engine/client.ts'
 import { decodeRegistry, fileEntryOf, HyperbyteError, pushAll } from '../../engine/index.ts'
 import { type ArchiveReport, verifyArchive } from './archive/verify-archive.ts'
@@ -175,7 +176,7 @@ class Verification {
     } catch (error) {
       return [fault(this.#reasonOf(error))]
     }
-    return named.size === 0 ? [] : [fault(`it lacks ${named.size} files of the manifest`)]
+    return named.size === 0 ? [] : [fault(`it lacks ${counted(named.size, 'file')} of the manifest`)]
   }
 
   async #logFaults({ id, log }: Manifest): Promise<VerifyFault[]> {

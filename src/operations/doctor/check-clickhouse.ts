@@ -24,7 +24,7 @@ function assessHealth({ url, fault, lag, facts, missing }: ExaminedServer, usern
     ...serverProblems({ url, ...facts }).map(({ severity, text, hint }) =>
       (severity === 'critical' ? fail : warn)(CHECK, text, hint),
     ),
-    ...(lag === null ? [] : [warn(CHECK, lag, 'queries pass over this replica until it has caught up')]),
+    ...(lag === null ? [] : [warn(CHECK, lag, 'queries skip this replica until it has caught up')]),
     ...(missing.backups.length > 0 ? [warn(CHECK, `for backup and restore, ${lack(missing.backups)}`, hint)] : []),
   ]
 }

@@ -49,8 +49,10 @@ export function checkOpenFiles(limits: string | null): Finding {
 
 export function checkMemory(bytes: number): Finding {
   const text = `${Math.round(bytes / MIB)} MiB`
-  if (bytes < MEMORY_MIN) return fail('memory', text, 'give it 1 GiB at least')
-  return bytes < MEMORY_WANTED ? warn('memory', text, 'give it 1 GiB for more than small loads') : ok('memory', text)
+  if (bytes < MEMORY_MIN) return fail('memory', text, 'give the server at least 1 GiB of memory')
+  return bytes < MEMORY_WANTED
+    ? warn('memory', text, 'give the server 1 GiB of memory, unless the load is small')
+    : ok('memory', text)
 }
 
 export interface ClockFacts {
@@ -74,7 +76,7 @@ export function checkClock({ nowMs, source, isDisciplined }: ClockFacts): Findin
     return warn(
       'clock',
       `${text}, no time service found here`,
-      'fine when the host keeps the time; else run chrony or systemd-timesyncd',
+      'this is fine if the host synchronises the clock; otherwise run chrony or systemd-timesyncd',
     )
   }
   return ok('clock', text)

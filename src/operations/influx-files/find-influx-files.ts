@@ -142,7 +142,7 @@ function notFound(path: string, files: readonly SourceFile[]): BackupError {
   return new BackupError('missing', `${path} is neither a data directory nor a backup of InfluxDB`, {
     hint:
       places === undefined
-        ? 'name the directory that holds meta, data and wal, such as /var/lib/influxdb, or that of influxd backup; for a server, write http://HOST:8086'
+        ? 'name the directory that contains meta, data and wal, such as /var/lib/influxdb, or that of influxd backup; for a server, write http://HOST:8086'
         : `use ${listSome(
             places.map((place) => shell`--source ${place}`),
             ' or ',
@@ -224,7 +224,7 @@ async function unpackSource(archive: string, { scratch, progress, signal }: Unpa
       }
     } catch (cause) {
       if (!(cause instanceof DamagedArchive)) throw cause
-      throw new BackupError('damaged', `${name} is no tar, or is cut or damaged: ${cause.message}`, {
+      throw new BackupError('damaged', `${name} is not a tar file, or is truncated or damaged: ${cause.message}`, {
         cause,
         hint: 'get an intact copy, or unpack what is left with tar, and name that folder with --source',
       })
@@ -246,7 +246,7 @@ async function unpackSource(archive: string, { scratch, progress, signal }: Unpa
 
   async function unpackInner(folder: string, name: string): Promise<void> {
     if (tarFormOf(folder) === null) {
-      throw new BackupError('usage', `${name} is encrypted, or is no tar`, {
+      throw new BackupError('usage', `${name} is encrypted, or is not a tar file`, {
         hint: 'download the backup in Home Assistant under Settings > System > Backups, which decrypts it, or make one without encryption',
       })
     }

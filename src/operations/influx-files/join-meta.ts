@@ -20,10 +20,10 @@ const ENDLESS_POLICY = {
 }
 const LISTED_MAX = 10
 export const NO_META =
-  'meta.db is missing or empty, so the paths give the names, all retention policies are endless, and there are no ' +
+  'meta.db is missing or empty, so the paths give the names, all retention policies keep points forever, and there are no ' +
   'users or continuous queries. Name meta.dir of influxdb.conf with --source-meta'
 const UNKNOWN_SHARD =
-  'meta.db does not know the shard, so it may be older, made anew, or of another server; ' +
+  'meta.db does not know the shard, so it may be outdated, recreated, or from another server; ' +
   '--all-shards copies the shard, and --source-meta names another meta.db'
 
 export interface ShardName {

@@ -1,4 +1,4 @@
-/** Gives up a move, so that the source takes changes again. The target is emptied or closed first, because only one of them may take changes. */
+/** Gives up a move, so that the source accepts changes again. The target is emptied or closed first, because only one of them may take changes. */
 
 import { ClientError } from '../../client/client-error.ts'
 import type { ServerReport } from '../../client/documents/move-documents.ts'

@@ -15,7 +15,7 @@ export function checkMove({ source, target }: Reports, facts: MoveFacts | null):
     if (mark !== null && mark.id !== facts?.id) {
       refuse(
         `the ${side} takes part in another move, with ${mark.peer}`,
-        'go on with the --state of that move; if that is lost, give the move up with --abort, and begin again',
+        'resume that move with its --state; if that directory is lost, cancel the move with --abort, and begin again',
       )
     }
   }

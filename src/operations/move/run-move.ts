@@ -75,13 +75,13 @@ async function follow({ signal }: MoveRun, catchUp: MoveCatchUp, wantedMs: numbe
   }
 }
 
-/** Pauses the source, proves the rest, and commits. Returns when the pause began. After a failure, the source takes changes again. */
+/** Pauses the source, proves the rest, and commits. Returns when the pause began. After a failure, the source accepts changes again. */
 async function closeSource(run: MoveRun, catchUp: MoveCatchUp, pauseMsMax: number): Promise<number> {
   const { source, target, record, progress } = run
   const step = { id: record.facts.id, peer: target.name }
   for (let attempt = 1; ; attempt++) {
     const roundMs = await follow(run, catchUp, pauseMsMax / 4)
-    if (roundMs > pauseMsMax) throw tooSlow(`the changes of each round take ${formatSeconds(roundMs / 1000)}`)
+    if (roundMs > pauseMsMax) throw tooSlow(`copying the latest changes takes ${formatSeconds(roundMs / 1000)}`)
     const [obstacle] = (await readDocument(source, 'report', run.signal)).obstacles
     if (obstacle !== undefined) throw new ClientError('conflict', obstacle, { hint: 'then run the command again' })
     const startMs = performance.now()
@@ -101,7 +101,7 @@ async function closeSource(run: MoveRun, catchUp: MoveCatchUp, pauseMsMax: numbe
       return startMs
     } catch (error) {
       await release(run, 'source')
-      progress.warn('the cut-over has stopped, and the source takes changes again')
+      progress.warn('the cut-over has stopped, and the source accepts changes again')
       const isTooSlow = timeout.aborted
       // A silent target may still take a step of this proof, which must not arrive after the next one.
       await Promise.allSettled([proof])
@@ -142,7 +142,7 @@ async function install(run: MoveRun): Promise<void> {
     throw error
   }
   if (!isDeepStrictEqual(await readDocument(heir, 'metadata', signal), meta)) {
-    const hint = 'give the move up with --abort, so that the source takes changes again'
+    const hint = 'cancel the move with --abort, so that the source accepts changes again'
     throw new ClientError('conflict', 'the metadata of the target differs from what it was given', { hint })
   }
   record.save({ stage: 'opening' })

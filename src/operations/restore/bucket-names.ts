@@ -75,7 +75,7 @@ export async function nameBuckets(
     // The bucket was deleted and created again. With its former ID, the tokens of both reach it.
     if (alias && saved && alias.name === saved.name && alias.id !== saved.id) {
       warn(
-        `the bucket ${alias.name} gets back the ID ${saved.id}, in place of ${alias.id}; the tokens for both IDs reach it`,
+        `the bucket ${alias.name} gets back the ID ${saved.id}, in place of ${alias.id}; tokens for either ID can access it`,
       )
       recreated.push({ name, alias: withMappingsOf(saved, { ...alias, id: saved.id }) })
     }

@@ -35,7 +35,7 @@ export async function checkDirectory(
   if (unfinished !== null) throw new HyperbyteError('conflict', unfinished)
   const content = await inspectDataDirectory(into)
   if (content === null) {
-    throw new BackupError('conflict', `${into} is not empty: it holds ${names[0]}`, {
+    throw new BackupError('conflict', `${into} is not empty: it contains ${names[0]}`, {
       hint: 'name an empty directory with --into',
     })
   }
@@ -53,7 +53,7 @@ export async function checkDirectory(
     return removed
   }
   const hint = 'restore into another directory, or replace this one with --if-exists replace'
-  if (content === 'damaged') throw new BackupError('conflict', `${into} holds a damaged database`, { hint })
+  if (content === 'damaged') throw new BackupError('conflict', `${into} contains a damaged database`, { hint })
   const inWal = new Set<string>()
   await inspectWal(into, ({ kind, database, isFlushed }) => {
     if (kind === 'points' && !isFlushed) inWal.add(database)
@@ -75,14 +75,14 @@ function checkRemoved(
   const isWhole = selection === null && setSelection === null
   if (content === 'damaged') {
     if (isWhole) return []
-    throw new BackupError('conflict', `${into} holds a damaged database, and only a part would be restored`, {
+    throw new BackupError('conflict', `${into} contains a damaged database, and only a part would be restored`, {
       hint: 'restore a whole backup, or restore into another directory',
     })
   }
   const restored = databases.map(({ name }) => renames.database ?? name)
   const removed = content.map(({ database }) => database).filter((name) => !restored.includes(name))
   if (isWhole || removed.length === 0) return removed
-  const what = `--into replaces the whole directory: ${into} also holds ${removed.join(', ')}`
+  const what = `--into replaces the whole directory: ${into} also contains ${removed.join(', ')}`
   throw new BackupError('conflict', `${what}, which this restore of ${id} would remove`, {
     hint: `${shell`--data-dir ${into}`} instead of --into replaces only ${restored.join(', ')}; so does --host with a running server`,
   })

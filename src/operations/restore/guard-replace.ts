@@ -82,7 +82,7 @@ export async function guardReplace(plan: RestorePlan, options: RestorePlanOption
     await state.release()
   }
   if (shortfall?.isFailure && target.databases.length > 0)
-    throw refuseOlder(plan, shortfall, 'the asked moment is not reached')
+    throw refuseOlder(plan, shortfall, 'the requested time cannot be restored')
 }
 
 /** Whoever asks for `latest` means to lose nothing. */
@@ -99,7 +99,7 @@ function refuseOlder(
   const flag = laterRecords === null ? shell`--set ${manifest.id}` : shell`--at ${formatTimeNs(end.untilNs)}`
   return new BackupError(
     'conflict',
-    `nothing was replaced, because ${loss}, and the restore reaches only ${shortfall.text}`,
+    `nothing was replaced, because ${loss}, and the restore would end at ${shortfall.text}`,
     {
       hint: `${shortfall.advice}. To discard the newer points, ask for the older state with ${flag} instead`,
     },

@@ -134,7 +134,7 @@ async function checkNames(plan: RestorePlan, { selection, renames }: RestorePlan
   const source = `the backup ${manifest.id}${laterRecords ? ` with its WAL up to ${formatTimeNs(end.timeNs)}` : ''}`
   for (const name of selection?.databases ?? []) {
     if (end.meta.databases.has(name)) continue
-    throw new BackupError('missing', `${source} does not hold the database ${name}`, {
+    throw new BackupError('missing', `${source} does not contain the database ${name}`, {
       hint: await findDatabase(plan, name),
     })
   }
@@ -151,7 +151,7 @@ async function checkNames(plan: RestorePlan, { selection, renames }: RestorePlan
   const policies = new Set(databases.flatMap(({ retentionPolicies }) => retentionPolicies.map(({ name }) => name)))
   for (const name of selection?.retentionPolicies ?? []) {
     if (policies.has(name)) continue
-    throw new BackupError('missing', `${source} does not hold the retention policy ${name}`, {
+    throw new BackupError('missing', `${source} does not contain the retention policy ${name}`, {
       hint: `it holds ${[...policies].join(', ') || 'none'}`,
     })
   }

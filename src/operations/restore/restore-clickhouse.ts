@@ -45,7 +45,7 @@ async function restoreUnderLock(options: RestoreClickHouseOptions): Promise<numb
   await using _lock = await RepositoryLock.take(store, { mode: 'read', waitMs: waitLockMs, signal: pace.signal })
   const [fault] = await checkFolder(await Repository.open(store))
   if (fault !== undefined) {
-    const hint = shell`hyperbyte backup verify --repo ${store.location} finds the backups that are whole`
+    const hint = shell`hyperbyte backup verify --repo ${store.location} finds the backups that are intact`
     throw new BackupError('damaged', `${id} is damaged: ${fault.reason}`, { hint })
   }
   return await restoreTables(access, {

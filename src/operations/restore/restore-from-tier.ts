@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import { readdir, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
+import { counted } from '../../client/text/format-number.ts'
 import {
   catalogKeyOf,
   decodeRegistry,
@@ -49,7 +50,7 @@ export async function restoreFromTier(options: FromTierOptions): Promise<Restore
   const into = path.resolve(options.into)
   const name = (await readdir(into).catch(() => [])).find((each) => each !== RESTORE_STAGE && each !== 'lost+found')
   if (name !== undefined) {
-    throw new BackupError('conflict', `${into} is not empty: it holds ${name}`, {
+    throw new BackupError('conflict', `${into} is not empty: it contains ${name}`, {
       hint: 'name an empty directory with --into',
     })
   }
@@ -101,7 +102,7 @@ async function onlyOwner(bucket: S3Store, signal: AbortSignal): Promise<string> 
   if (owners.length === 1) return owners[0].owner
   if (owners.length === 0)
     throw new BackupError('missing', `${bucket.location} has no cold files`, { hint: "give the server's tier.url" })
-  const list = owners.map(({ owner, objects }) => `${owner} (${objects} objects)`).join(', ')
+  const list = owners.map(({ owner, objects }) => `${owner} (${counted(objects, 'object')})`).join(', ')
   throw new BackupError('usage', `${bucket.location} has several owners: ${list}`, {
     hint: 'name the lost one with --owner',
   })

@@ -11,6 +11,7 @@ import { join } from 'node:path'
 import { ClientError } from '../../client/client-error.ts'
 import { type ListedFieldTypes, listPolicies, type Policy } from '../../client/list-schema.ts'
 import type { Target } from '../../client/target.ts'
+import { counted } from '../../client/text/format-number.ts'
 import { parseGoDuration } from '../../client/text/parse-duration.ts'
 import { CsvStrings, type FormulaHandling } from '../../client/text/spreadsheet-formula.ts'
 import { type FieldType, type PointColumns, pushAll, rangeAround, type TimeRange } from '../../engine/client.ts'
@@ -53,7 +54,7 @@ export interface ExportOptions {
   readonly directory: string | null
   /** Gets the rows of a text format in place of stdout. The caller writes the headings, and ends the file. */
   readonly sharedFile?: OutputFile
-  /** Keep the files that a stopped export with the same flags has finished. */
+  /** Resume an interrupted export that had the same flags, and keep its finished files. */
   readonly isResumed: boolean
   readonly tempDir: string
   readonly progress: ProgressSink
@@ -128,7 +129,7 @@ export async function exportDatabase(options: ExportOptions): Promise<ExportTota
   journal?.end()
   if (totals.brokenCount > 0) {
     options.progress.warn(
-      `${totals.brokenCount} rows have strings with newlines, which \`influx -import\` changes and \`influx write\` may cut; \`hyperbyte import\` does neither, also into InfluxDB`,
+      `${counted(totals.brokenCount, 'row has', 'rows have')} strings with newlines, which \`influx -import\` changes and \`influx write\` may cut; \`hyperbyte import\` does neither, also into InfluxDB`,
     )
   }
   for (const warning of [...totals.strings.warnings, ...cellWarnings(totals)]) options.progress.warn(warning)

@@ -162,7 +162,7 @@ async function storeParts(
       named.add(part.database)
       if (named.size === 2) {
         warn(
-          `the file holds ${[...named].join(', ')} and perhaps more databases; all of their points go to ${database}`,
+          `the file contains ${[...named].join(', ')} and perhaps more databases; all of their points go to ${database}`,
         )
       }
     }

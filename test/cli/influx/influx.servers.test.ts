@@ -335,7 +335,7 @@ test('apply names what it skips, and applies nothing of a template with alerts',
   expect(buckets).toMatchObject([{ id: (await json('bucket list -n garden'))[0].id, retentionPeriod: 604_800e9 }])
   expect((await json(`telegrafs -i ${telegraf.id}`)).config).toBe('[[inputs.cpu]]\n')
   expect(await json(`task delete -i ${task.id}`)).toMatchObject({ description: 'one value a day', offset: '90s' })
-  await fails('apply --force yes', 'no valid YAML or JSON in line 2', { stdin: 'a: 1\nb: hush: [' })
+  await fails('apply --force yes', 'not valid YAML or JSON in line 2', { stdin: 'a: 1\nb: hush: [' })
 })
 
 test('apply and write download their input', async () => {

@@ -12,7 +12,7 @@ import { at, runCommand, serveImports } from './run-import.ts'
 
 const open = serveImports()
 const MINUTES = ['00', '10', '20', '30']
-const QUESTION = { exit: 2, stderr: expect.stringContaining('is it of another device?') }
+const QUESTION = { exit: 2, stderr: expect.stringContaining('is it from another device?') }
 
 const logger = (title: string, second: string, temp: number): string =>
   `${title}\ntime,temp\n${MINUTES.map((minute) => `2025-05-01T10:${minute}:${second}Z,${temp}\n`).join('')}`

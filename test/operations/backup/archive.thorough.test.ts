@@ -107,7 +107,7 @@ describe('a wrong clock', () => {
     await put()
     await repo.source.ask('DROP MEASUREMENT m')
     await repo.archive()
-    expect(await restored(first)).toBe('1: the clock of the server has shown that time again later')
+    expect(await restored(first)).toBe('1: the clock of the server was set back, so that time occurred twice')
     const repository = await Repository.open(repo.store)
     const [{ at }] = await listChanges(repository, await readTimelines(repository))
     expect(await restored({ kind: 'place', ...parsePlace(at)! })).toBe(5)

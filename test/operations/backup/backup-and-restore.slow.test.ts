@@ -154,7 +154,7 @@ test('a part of the databases does not replace a directory that holds others', a
   await create()
   await restore('copy')
   const selection = toSelection({ ...EVERYTHING, databases: ['db'] })
-  const conflict = { kind: 'conflict', message: expect.stringContaining('also holds other') }
+  const conflict = { kind: 'conflict', message: expect.stringContaining('also contains other') }
   for (const isDryRun of [true, false]) {
     await expect(restore('copy', { selection, ifExists: 'replace', isDryRun })).rejects.toMatchObject({
       ...conflict,

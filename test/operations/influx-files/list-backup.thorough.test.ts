@@ -150,7 +150,7 @@ test('a cut archive keeps its whole files and is named', async () => {
   const backup = await portable(MON, meta, { 'db/1': {} })
   for (const length of [0, 100, 512, 1024, 1100, 1536, 2000, 2560, 3000, 3072]) {
     const whole = ['a', 'b'.repeat(600)].slice(0, Number(length >= 1024) + Number(length >= 2560))
-    const expected = { texts: [whole.join(' ')], damages: [expect.stringContaining('cut or damaged')] }
+    const expected = { texts: [whole.join(' ')], damages: [expect.stringContaining('truncated or damaged')] }
     expect(await read({ 'meta.00': legacyMeta(meta), 'db.rp.00001.00': tar.subarray(0, length) })).toMatchObject(
       expected,
     )

@@ -25,7 +25,7 @@ test('replace refuses a moment that it cannot reach, and works after the --log t
   const line = `${TO_SERVER} --at ${at} --if-exists replace`
   const { exit, stderr } = await run(line)
   expect([exit, await countsOf(db)]).toEqual([7, { power: 1840 }])
-  expect(stderr).toContain(`reaches only ${set.time}`)
+  expect(stderr).toContain(`would end at ${set.time}`)
   expect(stderr).toMatch(/hyperbyte backup --repo \S+ --log/)
   await save('--log')
   const restored = await json(line)

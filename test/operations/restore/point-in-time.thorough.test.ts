@@ -68,7 +68,7 @@ test('a dry run knows the moment; a policy that is not there is missed', async (
   const { time } = await restore('copy', { choice })
   expect(planned.time).toBe(time)
   const selection = { databases: null, excluded: [], retentionPolicies: ['autogen', 'none'], start: null, end: null }
-  await expect(restore('part', { selection })).rejects.toThrow(/does not hold the retention policy none$/)
+  await expect(restore('part', { selection })).rejects.toThrow(/does not contain the retention policy none$/)
 })
 
 test('databases that were made after the set and before the moment come back', async () => {

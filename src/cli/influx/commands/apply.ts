@@ -64,7 +64,7 @@ async function readTemplates(flags: ParsedFlags<typeof FLAGS>): Promise<unknown[
     } catch (error) {
       // The parser's message quotes the lines, which may have a token.
       const { reason, mark } = error as YAMLException
-      throw failure(`a template is no valid YAML or JSON in line ${(mark?.line ?? 0) + 1}: ${reason}`)
+      throw failure(`a template is not valid YAML or JSON in line ${(mark?.line ?? 0) + 1}: ${reason}`)
     }
   }
   return objects.flat(2).filter((each) => each !== null)

@@ -134,7 +134,7 @@ function expiryWarnings(policy: InfluxPolicy, surveyed: SurveyedDatabase): strin
   const subject =
     expired.length === 1 ? `1 shard of ${place} (${size}) is` : `${expired.length} shards of ${place} (${size}) are`
   return [
-    `${subject} past the duration of ${duration} and left out; --keep-expired copies all points and makes the policy endless`,
+    `${subject} past the duration of ${duration} and left out; --keep-expired copies all points and gives the policy an infinite duration`,
   ]
 }
 

@@ -174,7 +174,7 @@ export async function flushShard(client: Pick<HttpClient, 'name' | 'readApi'>, p
     else if (++slowCount === SLOW_COUNT_MAX) {
       throw new ClientError(
         'unexpected',
-        'InfluxDB never flushed it within a second, so it may lack its newest points',
+        'InfluxDB never flushed the shard within a second, so the copy may lack its newest points',
         {
           hint: `pause the writers of ${client.name}, or run the command closer to it; the backfill resumes`,
         },

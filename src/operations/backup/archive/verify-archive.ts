@@ -21,7 +21,7 @@ export async function verifyArchive(
   const archive = new Archive(repository)
   const [chains, strays] = [await archive.chains(), await archive.strays()]
   if (chains.length + strays.length === 0) return null
-  const reason = 'the head of its chain is missing or damaged'
+  const reason = 'the head file of this part of the archive is missing or damaged'
   const faults: VerifyFault[] = strays.slice(0, 1).map(({ key }) => ({ stage: 'manifest', name: key, reason }))
   let [objects, checkedBytes] = [0, 0]
   for (const chain of chains) {

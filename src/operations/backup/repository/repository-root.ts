@@ -78,7 +78,7 @@ export async function createRoot(store: BlobStore, signal = new AbortController(
     if (key.startsWith('locks/')) continue
     const newcomer = await openRoot(store)
     if (newcomer !== null) return newcomer
-    throw new BackupError('conflict', `${store.location} holds ${key} and is not a backup repository`, {
+    throw new BackupError('conflict', `${store.location} contains ${key} and is not a backup repository`, {
       hint: 'name an empty location with --repo',
     })
   }

@@ -97,7 +97,7 @@ function startFor(timeline: Timeline, { chain, span, through, isAmbiguous }: Arc
   const isEarlier = ({ position: { sequence }, timeNs }: PlacedBackup): boolean =>
     (span !== chain.spans[0] && sequence <= span.after) || (timeNs <= atNs && sequence <= (through ?? sequence))
   const set = chooseBaseBackup(backupsIn(chain, timeline.sets).filter(isEarlier))
-  const doubt = isAmbiguous ? { cause: 'the clock of the server has shown that time again later' } : null
+  const doubt = isAmbiguous ? { cause: 'the clock of the server was set back, so that time occurred twice' } : null
   return set === undefined ? [] : [{ set, goal: { ...goalOn(timeline, chain), after: span.after, through, doubt } }]
 }
 

@@ -148,8 +148,8 @@ function instancesWithBackups({ timelines, timeNs }: ChoiceContext): Set<string>
 function describeCandidates(timelines: readonly Timeline[]): string {
   const { size } = new Set(timelines.map(({ instance }) => instance))
   return size > 1
-    ? `the repository holds backups of ${size} different servers`
-    : `the repository has ${timelines.length} timelines of this server that could be meant`
+    ? `the repository contains backups of ${size} different servers`
+    : `the repository has ${timelines.length} timelines of this server that match`
 }
 
 function askForTimeline(reason: string, timelines: readonly Timeline[]): BackupError {

@@ -19,7 +19,7 @@ import type { TargetOrigin, TimelineTree } from './timeline.ts'
 import type { WalRange } from './wal-range.ts'
 
 export const OVERWRITTEN = {
-  cause: 'another timeline was alive at that time, and version 0.6.0 has overwritten its chain',
+  cause: 'another timeline was in use at that time, and version 0.6.0 has overwritten its archived WAL',
 }
 
 /** A chain whose first backup is gone counts from its next backup, or not at all. */

@@ -137,7 +137,7 @@ function doubtsAbout(shards: readonly (readonly Link[])[], last: Backup): string
   const doubts: string[] = []
   if (shards.some((links) => links.slice(0, -1).some(hasFiles))) {
     doubts.push(
-      `several backups are laid over each other, so points that were deleted between two of them may come back. If ${last.stamp} is full, use ${shell`--source-backup ${last.stamp}..${last.stamp}`}`,
+      `several backups are combined, so points that were deleted between two of them may come back. If ${last.stamp} is full, use ${shell`--source-backup ${last.stamp}..${last.stamp}`}`,
     )
   }
   const partial = shards.flatMap((links) => {

@@ -70,7 +70,7 @@ async function layArchive(
     }
   } catch (error) {
     if (!(error instanceof DamagedArchive)) throw error
-    const reason = `the archive is cut or damaged (${error.message}), and the points and deletes after that place are lost`
+    const reason = `the archive is truncated or damaged (${error.message}), and the points and deletes after that place are lost`
     damages.push({ path: archive, reason })
   }
   const orphans = new Set(damages.length > 0 ? [] : tombstones.keys())

@@ -139,7 +139,7 @@ class KeySplitter {
     const listed = found.filter((end) => this.#isListed(key, end))
     // When influxd starts with its index in memory, it splits such keys at the first separator, and lists these fields too.
     if (listed.length > 1)
-      this.#report(source, 'a key has #!~# in a name, so we take the shortest field that fields.idx has')
+      this.#report(source, 'a key has #!~# in a name, so the copy uses the shortest field that fields.idx has')
     return (
       listed.at(-1) ??
       this.#report(source, 'a key has #!~# in a name, and no fields.idx has its field, so it is left out')

@@ -66,7 +66,7 @@ export function findIndex(file: OpenShardFile, damages: DamageLog): number | nul
     const isTsm = reader.read(0, HEADER.length).equals(HEADER)
     if (isTsm && offset >= HEADER.length && offset < end) return offset
   }
-  damages.add(file.path, 'the file is cut off or is no TSM file, so all its points are lost')
+  damages.add(file.path, 'the file is truncated or is not a TSM file, so all its points are lost')
   return null
 }
 

@@ -142,7 +142,7 @@ export function twoDevices(
   const ways = isStored ? [['--measurement NAME', 'keeps it apart']] : [...safe, ...waysByMeasurement(pair, wishes)]
   const advice = ways.map((way) => way.join(' ')).join(', and ') || 'import each file with its own --measurement'
   return new TableFault(
-    `${tables[file].path}: is it of another device? ${isStored ? `The measurement ${other}` : tables[other].path} has a point of the same series at ${time}, between its rows. If so, ${advice}. If not, ${INTERLEAVE} joins them`,
+    `${tables[file].path}: is it from another device? ${isStored ? `The measurement ${other}` : tables[other].path} has a point of the same series at ${time}, between its rows. If so, ${advice}. If not, ${INTERLEAVE} joins them`,
     {
       answers: [...ways.map(([flag]) => flag), INTERLEAVE],
       mustChoose: safe.length === 0,

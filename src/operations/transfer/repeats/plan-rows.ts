@@ -176,7 +176,7 @@ async function warnOfOverlap(
     for await (const points of readExisting(place, measurement, { name: '', isTag: true }, signal, { range })) {
       if (!spans.of(points).some(({ rowCount }) => rowCount > 0)) continue
       progress.warn(
-        `${measurement} already has points in the series and time range of this import, and --duplicates keep takes an equal row for the stored one; --skip-existing COLUMN tells them apart, given a column that identifies a row`,
+        `${measurement} already has points in the series and time range of this import, and --duplicates keep treats an equal row as already imported; --skip-existing COLUMN tells them apart, given a column that identifies a row`,
       )
       break
     }

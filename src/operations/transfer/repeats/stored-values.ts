@@ -136,7 +136,7 @@ export class StoredValues {
     const { keepsAll } = this.#options
     const advice = keepsAll
       ? 'To add only the new rows, add --skip-existing with a column that identifies a row. Otherwise import all rows in one run with a new --measurement, and let no row occur in two files'
-      : shell`If the file is of another sensor, give it its own --measurement. If a column names the sensor, import all files with --tags ${[...tags, 'COLUMN'].join()} and a new --measurement, because stored points get no tag. ` +
+      : shell`If the file is from another sensor, give it its own --measurement. If a column names the sensor, import all files with --tags ${[...tags, 'COLUMN'].join()} and a new --measurement, because stored points get no tag. ` +
         `If the file corrects those points, add ${LAST}`
     // No answer is suggested, because a pasted command would either lose the old values or store a correction beside them.
     const answers = ['--measurement NAME', keepsAll ? '--skip-existing COLUMN' : LAST]

@@ -196,9 +196,12 @@ async function openTable(
   const { measurement: told, roles } = wishes
   const note = await NOTE_READERS[format](path)
   if (told === '' && note?.measurement === '') {
-    throw new TableFault('the file of a data directory does not say its measurement; name it with --measurement', {
-      answers: ['--measurement NAME'],
-    })
+    throw new TableFault(
+      'the file of a data directory does not contain the name of its measurement; name it with --measurement',
+      {
+        answers: ['--measurement NAME'],
+      },
+    )
   }
   if (told !== '' && note?.measurementColumn !== undefined)
     throw new TableFault('a shared data file has several measurements; import it without --measurement')
@@ -209,7 +212,7 @@ async function openTable(
   // InfluxDB 3 names a file after the number of a WAL file.
   if (told === '' && marks?.measurement === '' && /^\d{10}(?:-\d+)?\.parquet$/.test(basename(path))) {
     throw new TableFault(
-      'this file of InfluxDB 3 does not say its table; name it with --measurement, or copy all tables with hyperbyte backfill run',
+      'this file of InfluxDB 3 does not contain the name of its table; name it with --measurement, or copy all tables with hyperbyte backfill run',
       {
         answers: ['--measurement NAME'],
       },

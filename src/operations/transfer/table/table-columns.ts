@@ -277,7 +277,7 @@ export class TableColumns {
     this.refuseAbsent((name) => !this.#isAnswerAbout(name))
     if (hasRows && this.#timeNames.length === 0) {
       const advice = `name it with --timestamp-column (there are ${names.join(', ')}). ${PARTS_ADVICE}`
-      throw new TableFault(`no column is the time; ${advice}`, {
+      throw new TableFault(`found no time column; ${advice}`, {
         answers: this.otherTimes.length > 0 ? this.otherTimes : ['--timestamp-column NAME'],
       })
     }

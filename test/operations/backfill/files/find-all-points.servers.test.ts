@@ -361,10 +361,10 @@ describe('a tar as the source', () => {
     ],
     [
       8,
-      'old/b.tar:x_influxdb.tar.gz is no tar, or is cut',
+      'old/b.tar:x_influxdb.tar.gz is not a tar file, or is truncated',
       () => backupWith('x_influxdb.tar.gz', gzipSync(ADD_ON).subarray(0, 200)),
     ],
-    [8, 'old/b.tar is no tar, or is cut', async () => ADD_ON.subarray(0, 2048)],
+    [8, 'old/b.tar is not a tar file, or is truncated', async () => ADD_ON.subarray(0, 2048)],
     [6, 'old/b.tar has no files of InfluxDB', () => backupWith('share.tar.gz', gzipSync(ADD_ON))],
     [
       2,

@@ -254,8 +254,8 @@ needs('influxd').describe("a backfill from InfluxDB's files", () => {
   })
 
   test.each([
-    ['run --source old --data-dir old/new --state s', 2, 'lies in the source'],
-    ['run --source old --data-dir new --state old/new', 2, 'lies in the source'],
+    ['run --source old --data-dir old/new --state s', 2, 'is inside the source'],
+    ['run --source old --data-dir new --state old/new', 2, 'is inside the source'],
     ['run --source old --data-dir new --state s --follow', 2, '--follow needs a running InfluxDB'],
     ['run --source old --data-dir new --state s -d gone', 6, 'has no database'],
     ['run --source old/meta/meta.db --data-dir new --state s', 2, 'is a file'],

@@ -161,7 +161,7 @@ test('a bucket that is renamed between two runs stops the second one before it w
   Object.assign(responses, after, { metadata })
   expect(await backfill(cwd, 'run --users')).toMatchObject({
     exit: 7,
-    text: expect.stringContaining('°C 2 has the name °C 3'),
+    text: expect.stringContaining('°C 2 was renamed to °C 3'),
   })
   Object.assign(responses, after)
   expect(await succeed(cwd, 'run --users')).toContain('3 points with 4 values, 2 shards')

@@ -58,7 +58,7 @@ export async function explainAnswer(
   // The answer would not continue the series of a measurement that has its columns as ordinary fields.
   const field = names.find((name, at) => stored.fields.has(name) && (hasValue || roles[at].kind !== 'tag'))
   if (field !== undefined && !names.includes('_measurement')) {
-    throw new TableFault(`the file is an answer of Flux, but its column ${field} is a field in the target`, {
+    throw new TableFault(`the file is the result of a Flux query, but its column ${field} is a field in the target`, {
       answers: ['--measurement NAME'],
     })
   }
@@ -156,7 +156,7 @@ function checkApart(
     if (odd === undefined) continue
     const answers = [shell`--tags ${odd.name}`, printMapFlag(odd.name, `field:${odd.name}`)]
     throw new TableFault(
-      `is ${odd.name} a tag? The answer has no annotations, and two of its tables would become one series without it; add ${answers.join(' or ')}`,
+      `is ${odd.name} a tag? The Flux result has no annotations, and two of its tables would become one series without it; add ${answers.join(' or ')}`,
       { answers },
     )
   }

@@ -92,7 +92,7 @@ export class LocalClock {
     const doubt = this.#passes.find(({ isProven }) => !isProven)
     if (doubt === undefined || this.#choice !== undefined) return
     throw new TableFault(
-      `${path}: the clocks of ${this.#zone} show ${printClock(doubt.firstNs)} twice, and the rows do not prove which hour they mean. If they are of several sensors, add --tags. Otherwise, --repeated-hour skips these rows, takes the first or the second hour, or trusts their order`,
+      `${path}: the clocks of ${this.#zone} show ${printClock(doubt.firstNs)} twice, and the rows do not show which hour they mean. If they are from several sensors, add --tags. Otherwise, --repeated-hour skips these rows, takes the first or the second hour, or trusts their order`,
       { answers: REPEATED_HOURS.map((choice) => shell`--repeated-hour ${choice}`), sample },
     )
   }
