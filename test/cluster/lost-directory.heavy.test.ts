@@ -39,7 +39,8 @@ test('a node with an old copy of its directory takes no part, and a new one take
   await cluster.writeSurely(1, 'm v=20i 20')
   const status = await runBin(['debug', 'status', '--host', cluster.urlOf(1)])
   const name = status.stdout.match(new RegExp(`^${id} +(\\S+)`, 'm'))?.[1]
-  expect(status.stdout).toContain(`node ${name} takes no part`)
+  // The verdict names the node, while the node's own refusal has its ID.
+  expect(status.stdout).toMatch(new RegExp(`node (${name}|${id}) takes no part`))
 
   await cluster.stop(2, 'SIGTERM')
   await cluster.remove(id, 1)

@@ -77,7 +77,7 @@ test('a write that gets 504 has stored all its pieces, and has waited for the ot
     if (request.consistency === 'one') return outcome
     throw new HyperbyteError('write-timeout', 'timeout: stored on 1 of the 2 nodes that the write needs')
   })
-  expect(await post(gzipSync(linesOf(50_000)))).toMatch(/^504 .*stored on 1 of 2/)
+  expect(await post(gzipSync(linesOf(50_000)))).toMatch(/^504 .*stored on 1 of the 2/)
   expect(await db.ask('SELECT count(v) FROM m')).toEqual(['m | time=0 count=50000'])
   expect(write.mock.calls.filter(([{ consistency }]) => consistency !== 'one')).toHaveLength(1)
 })
