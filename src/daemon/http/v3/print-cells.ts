@@ -67,7 +67,7 @@ function printFloat(value: number, isJson: boolean): string {
 function shortestFloat32(value: number): number {
   for (let digitCount = 1; digitCount < 10; digitCount++) {
     const short = Number(value.toPrecision(digitCount))
-    if (Math.fround(short) === Math.fround(value)) return short
+    if (Object.is(Math.fround(short), Math.fround(value))) return short
   }
   return value
 }

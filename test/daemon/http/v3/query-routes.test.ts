@@ -161,3 +161,8 @@ test('a form in the body is told that it must be JSON', async () => {
   const { status, text } = await served.send('POST', '/api/v3/query_sql', options)
   expect([status, text]).toEqual([400, expect.stringContaining('the body must be JSON')])
 })
+
+test('a 32-bit float has its shortest digits, and a negative zero its sign', async () => {
+  const q = "SELECT CAST(0.1 AS REAL) AS a, CAST('-0' AS REAL) AS b"
+  expect(await send('POST', 'query_sql', { db: 'plant', q })).toBe('200 [{"a":0.1,"b":-0.0}]')
+})
