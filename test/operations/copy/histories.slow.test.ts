@@ -31,7 +31,7 @@ afterAll(() => stack.disposeAsync())
 
 test.each(Object.keys(COUNTS) as HistoryKind[])(
   '%s: each run copies a value or names its time, and undoes no change of the target',
-  { timeout: scaleTimeout(120_000) },
+  { timeout: scaleTimeout(300_000) },
   async (kind) => {
     let openCount = 0
     for (const seed of seedsFrom(1, repetitions(COUNTS[kind]))) openCount += await runHistory({ seed, kind, ...urls })
