@@ -42,15 +42,15 @@ const WRITERS: Partial<EngineOptions>[] = [{}, { threadBytesMin: 0 }, { compress
 const CACHE_BYTES = [2 ** 24, 200_000]
 
 /**
- * A read goes through its sources once for each part. The usual parts have ten rows, so a query of a large write would take a thousand
- * passes. With these it takes about 30.
+ * A read goes through its sources once for each part. `IN_PARTS` has room for a single row of a rollup, so a query would take a thousand
+ * passes. With these sizes it takes a few dozen.
  */
-const LARGE_PARTS = { partBytesMax: 32 * IN_PARTS.partBytesMax }
+const PART_BYTES = { usual: 16_384, large: 65_536 }
 
 function readLimitsOf(tuning: number, isLarge = false): EngineOptions['readLimits'] {
   const limits = READ_LIMITS[tuning % READ_LIMITS.length]
-  const isScaled = isLarge && 'partBytesMax' in limits
-  return { ...limits, ...(isScaled && LARGE_PARTS), ...(tuning % 17 < 9 && BY_PAGES), ...CACHE_ALL }
+  const parts = 'partBytesMax' in limits && { partBytesMax: isLarge ? PART_BYTES.large : PART_BYTES.usual }
+  return { ...limits, ...parts, ...(tuning % 17 < 9 && BY_PAGES), ...CACHE_ALL }
 }
 
 function noteWay({ kind, reason }: { kind: string; reason: string }): void {
