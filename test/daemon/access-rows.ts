@@ -140,7 +140,7 @@ const HTTP = `
   401 401 401 403 403 200  GET /api/v1/hashes
   401 401 401 200 200 200  GET /api/v1/aliases
   401 401 401 403 403 400  POST /api/v1/aliases
-  401 401 401 403 200 200  POST /api/v1/delete-mark?db=db
+  401 401 401 403 403 200  POST /api/v1/delete-mark?db=db
   401 401 401 403 403 200  GET /api/v1/debug/server
   401 401 401 403 403 404  GET /api/v1/cluster?diff=1,2
   401 401 401 403 403 200  GET /api/v1/log

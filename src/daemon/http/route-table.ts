@@ -329,7 +329,7 @@ export const ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/v1/log', api('backup', ['GET', 'POST', 'DELETE'], serveLog)],
   ['/api/v1/backups', api('backup', ['GET', 'POST'], serveBackups)],
   ['/api/v1/unfinished-restores', api('operate', ['POST', 'DELETE'], serveUnfinishedRestores)],
-  [DELETE_MARK_PATH, api('collect', ['POST'], serveDeleteMark)],
+  [DELETE_MARK_PATH, api('query', ['POST'], serveDeleteMark)],
   ['/api/v1/write-pauses', api('operate', ['POST', 'PATCH', 'DELETE'], serveWritePauses)],
   [MOVE_PATH, api('operate', ['GET', 'POST'], serveMove)],
   ['/api/v1/clickhouse/backup', api('backup', ['GET', 'POST'], serveClickHouseBackup)],

@@ -13,9 +13,9 @@ export async function serveDeleteMark(
   exchange: Exchange,
   identity: Identity,
 ): Promise<void> {
-  const database = exchange.param('db')
-  if (!may(identity, 'append', database, engine.catalog.meta, exchange.param('rp')))
-    throw new HyperbyteError('forbidden', `WRITE on ${database} required`)
+  const [database, policy] = [exchange.param('db'), exchange.param('rp')]
+  if (!(['read', 'append'] as const).every((action) => may(identity, action, database, engine.catalog.meta, policy)))
+    throw new HyperbyteError('forbidden', `READ and WRITE on ${database} required`)
   const document: DeleteMarkDocument = { mark: await engine.markDeletes(database, randomUUID()) }
   exchange.json(200, JSON.stringify(document))
 }
