@@ -109,7 +109,7 @@ test('a node that is cut off refuses nothing for good, copies nothing, and stops
 })
 
 test('when the port of a node is closed, each node tells who cannot reach whom, and the others stay ready', async () => {
-  const name = RegExp.escape(await cluster.nameOf(3))
+  const name = RegExp.escape(await cluster.nameOf(3, { authorization: `Token ${admin}:secret` }))
   cluster.links.cut((_, to) => to === 3)
   const text = new RegExp(`nodes \\S+, \\S+ cannot reach node ${name} at 127.0.0.1:\\d+, although it runs`)
   await expect.poll(async () => (await run(1, 'cluster', 'status')).stdout).toMatch(text)

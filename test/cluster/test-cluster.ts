@@ -142,8 +142,9 @@ export class TestCluster {
     return String(((await (await fetch(`${this.urlOf(node)}/api/v1/cluster`)).json()) as ClusterDocument).node)
   }
 
-  async nameOf(node: number): Promise<string> {
-    const { node: own, nodes } = (await (await fetch(`${this.urlOf(node)}/api/v1/cluster`)).json()) as ClusterDocument
+  async nameOf(node: number, headers: Record<string, string> = {}): Promise<string> {
+    const response = await fetch(`${this.urlOf(node)}/api/v1/cluster`, { headers })
+    const { node: own, nodes } = (await response.json()) as ClusterDocument
     return nodes.find(({ id }) => id === own)!.name!
   }
 
