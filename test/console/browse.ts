@@ -14,7 +14,7 @@ import { serveBin, stopServed } from '../support/serve-bin.ts'
 export const LOCKED = { HYPERBYTE_HTTP_AUTH_ENABLED: 'true' }
 export const PASSWORD = 'größte Sorge'
 export const ADMIN = { authorization: `Basic ${Buffer.from(`admin:${PASSWORD}`).toString('base64')}` }
-const PLACE = process.env['HYPERBYTE_TEST_CONSOLE']
+export const PLACE = process.env['HYPERBYTE_TEST_CONSOLE']
 
 let browser: Browser
 

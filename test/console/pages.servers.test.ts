@@ -5,7 +5,20 @@ import type { Page } from 'playwright-core'
 import { expect } from 'vitest'
 import { dragOverChart } from '../../scripts/open-browser.mjs'
 import { needs } from '../support/needs.ts'
-import { ago, cellsOf, choose, click, fill, post, runText, see, shareBrowser, shareServer, visit } from './browse.ts'
+import {
+  ago,
+  cellsOf,
+  choose,
+  click,
+  fill,
+  PLACE,
+  post,
+  runText,
+  see,
+  shareBrowser,
+  shareServer,
+  visit,
+} from './browse.ts'
 
 const { test } = needs('chromium')
 shareBrowser()
@@ -218,7 +231,8 @@ test('a typed query comes back with its language, and an empty answer of SQL has
   await page.waitForURL(/q=SELECT/)
   await choose(page, 'SQL')
   await runText(page, 'SELECT * FROM m WHERE time > now()')
-  await see(page, 'The points of m are from 1970-01-02 00:00:00 to')
+  // With ClickHouse, the server does not know the stored times.
+  if (PLACE !== 'clickhouse') await see(page, 'The points of m are from 1970-01-02 00:00:00 to')
   await choose(page, 'InfluxQL')
   await expect.poll(() => linesOf(page)).toEqual(['SELECT v FROM m'])
 })
